@@ -21,8 +21,6 @@ type Evidence struct {
 	DataChecked time.Time `json:"dataChecked,omitzero"`
 	// LastFull is the backup from before the volume lost most of its data, if it has.
 	LastFull *Backup `json:"lastFullBackup,omitempty"`
-	// RecoveredFrom is the backup that a recovery has restored, for a day.
-	RecoveredFrom *Backup `json:"recoveredFrom,omitempty"`
 	// Recovered describes the copy that a recovery has taken, and those that it has passed over, for a day.
 	Recovered []string `json:"recovered,omitempty"`
 	// Deleted is set if the cluster has backups of the volume, but no claim.
@@ -55,7 +53,6 @@ func evidenceOf(backups []repository.Stored, op operation.Operation, now time.Ti
 	case t.Entry != "":
 		e.Recovered = []string{fmt.Sprintf("was recovered from the trash of node %s, with data from %s", t.Target, t.DataTime.UTC().Format(time.RFC3339))}
 	default:
-		e.RecoveredFrom = &t.Backup
 		e.Recovered = []string{fmt.Sprintf("was recovered from %s, backed up at %s", t.Backup.Set, t.Backup.Time.UTC().Format(time.RFC3339))}
 	}
 	e.Recovered = append(e.Recovered, op.Transfer.PassedOver...)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
@@ -116,9 +115,6 @@ func (c *Cluster) addStandbys(ctx context.Context, list []Status, volumes []Volu
 // for Survey.Arrived.
 func (c *Cluster) SurveyStandbys(ctx context.Context, node string, moves ...string) (standby.Survey, error) {
 	r, err := c.askOnce(ctx, node, job.Job{Kind: job.SurveyStandbys, IDs: moves})
-	if r.Error == "invalid job" { // format 4 expects a target in each job that it does not know
-		return standby.Survey{}, peer.ErrUnsupported
-	}
 	if err != nil {
 		return standby.Survey{}, err
 	}

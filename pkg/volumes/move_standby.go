@@ -23,13 +23,10 @@ func (c *Cluster) PairForMove(ctx context.Context, t operation.Transfer) (id str
 		if err != nil {
 			return "", false, err
 		}
-		target, err := c.SurveyStandbys(ctx, t.Target)
-		if err != nil {
+		if _, err := c.SurveyStandbys(ctx, t.Target); err != nil {
 			return "", false, err
 		}
-		if source.Histories != nil && target.Histories != nil { // format 5 has neither these, nor the jobs
-			return r.ID, source.Sources[r.ID].Problem == "", nil
-		}
+		return r.ID, source.Sources[r.ID].Problem == "", nil
 	}
 	return "", false, nil
 }

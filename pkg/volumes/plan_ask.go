@@ -142,7 +142,7 @@ func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts
 	}
 	if len(strays) > 0 {
 		dated, err := c.askOnce(ctx, node.Name, job.Job{Kind: job.Date, IDs: strays})
-		if err != nil && !job.IsFailure(err) { // A node that lacks this job still names the directories.
+		if err != nil && !job.IsFailure(err) { // a node that cannot date the directories still names them
 			return copies.Node{}, err
 		}
 		answer.Strays = dated.Trees

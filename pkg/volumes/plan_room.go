@@ -87,11 +87,9 @@ func (f Found) reserve(p *Plan, room *copies.Room) error {
 	for _, m := range p.Moves {
 		bytes += max(m.bytes, 0)
 	}
-	err := f.checkSpares(*p)
-	if err == nil {
-		p.Purges, err = room.Reserve(bytes)
-		err = p.explainFull(err)
-	}
+	var err error
+	p.Purges, err = room.Reserve(bytes)
+	err = p.explainFull(err)
 	if err == nil || len(p.Moves) == 0 {
 		return err
 	}
@@ -110,22 +108,6 @@ func orderOf(room *copies.Room) job.Room {
 		order.IDs = append(order.IDs, d.ID)
 	}
 	return order
-}
-
-// checkSpares returns an error if a node of format 4 could delete the newest data in its trash to make room, or
-// any copy of a claim that is moved there.
-func (f Found) checkSpares(p Plan) error {
-	target := p.Node
-	node := f.facts.Nodes[target]
-	isOld := node.Disk == nil && node.Err == nil
-	hasCopy := p.Replaces == target || slices.ContainsFunc(node.Trash, func(d Deleted) bool { return d.Claim == p.Claim })
-	if isOld && hasCopy && len(p.Moves) > 0 {
-		return fmt.Errorf("the version of kelp on node %s can delete a copy of the claim to make room: upgrade it", target)
-	}
-	if isOld && p.Newer != nil && p.Newer.Kind == copies.Trash && p.Newer.Node == target {
-		return fmt.Errorf("the version of kelp on node %s can delete newer data to make room: upgrade it, or take %s", target, p.Newer.Offer())
-	}
-	return nil
 }
 
 // explainFull adds the ways out to the error for a backup that does not fit.

@@ -96,7 +96,6 @@ func (c *Cluster) directoriesOn(ctx context.Context, node string) (map[string]st
 
 func (c *Cluster) moveToTrash(ctx context.Context, node, path string, origin volumedir.Origin) error {
 	targets := []job.Target{{Directory: filepath.Base(path), Path: path}}
-	// This job fails on a node of format 3, which has no trash and would delete the data.
 	r, err := c.Jobs.Run(ctx, node, job.Job{Kind: job.Users, Targets: targets}, nil)
 	if err != nil {
 		return err

@@ -106,7 +106,7 @@ func (c *Cluster) askWitness(ctx context.Context, e volumedir.Entry, pv *corev1.
 	switch {
 	case err != nil || isConfirmed:
 		return err
-	case survey.Histories == nil || mayHaveOtherDisk: // format 5 has no histories
+	case mayHaveOtherDisk:
 		return fmt.Errorf("node %s does not confirm that the volume of %s has the data of the copy", witness, e.Claim)
 	}
 	return volumedir.ErrDiverged

@@ -50,6 +50,6 @@ type Node struct {
 	Stamps map[string]descent.Stamp
 	// Strays describes its directories that no PersistentVolume leads to, by their names.
 	Strays map[string]job.Tree
-	// Disk is nil if the node has format 4 or older.
+	// Disk is nil if the search has not asked for it.
 	Disk *job.Disk
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -112,7 +113,7 @@ func TestRecoveryFindsBackupsThatAreNewerThanSnapshot(t *testing.T) {
 
 	list, err := w.List(ctx, config.Snapshots{})
 	must(t, err)
-	if list, err = w.WithDeleted(ctx, list); err != nil || len(list) != 3 || list[0].RecoveredFrom.Set != "second" || !list[2].Deleted {
+	if list, err = w.WithDeleted(ctx, list); err != nil || len(list) != 3 || !strings.HasPrefix(list[0].Recovered[0], "was recovered from second,") || !list[2].Deleted {
 		t.Errorf("the volumes are %+v, %v", list, err)
 	}
 	if set, err := state.Get[volumes.Set](ctx, w.Documents, volumes.SetsDir+"/second"); err != nil || !set.Standalone {

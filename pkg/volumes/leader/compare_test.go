@@ -102,28 +102,6 @@ func TestMoveFailsIfCopyKeepsDiffering(t *testing.T) {
 	must(t, err)
 }
 
-func TestNodeThatCannotCompareStopsNoPod(t *testing.T) {
-	w := newWorld(t)
-	dir := w.provision("data", "agent", "first")
-	w.forbidStop()
-	var old atomic.Value
-	w.beforeJobs(func(node string, j *job.Job) {
-		if j.Kind == job.Users && node == old.Load() {
-			j.Kind = "unknown"
-		}
-	})
-	w.lead(fencing.Epoch{})
-	w.backUp("first", 1)
-	w.write(dir, "second")
-	for _, node := range []string{"server", "agent"} {
-		old.Store(node)
-		upgrade := "the version of kelp on " + node + ` has no job "unknown": upgrade it`
-		expectError(t, w.Move(t.Context(), "shop/data", "server", nil).Err, upgrade)
-		expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Node: node}, nil).Err, upgrade)
-	}
-	w.expect("data", "agent", "second")
-}
-
 func TestRestoreFailsIfStagedFileIsDamaged(t *testing.T) {
 	w := newWorld(t)
 	dir := w.provision("data", "agent", "first")

@@ -21,9 +21,7 @@ func (p *pairs) retiredAs(ctx context.Context, machines map[string]standby.Machi
 	kept := volumedir.Origin{Reason: volumedir.NodeLost}
 	node := machines[pair.Primary]
 	mark := machines[pair.Standby].Replicas[pair.ID].Copy
-	// A machine with format 5 reports no histories and no marks.
-	canCompare := node.Responds() && node.Histories != nil && machines[pair.Standby].Histories != nil
-	if !canCompare {
+	if !node.Responds() || !machines[pair.Standby].Responds() {
 		return kept, nil
 	}
 	if !node.Covers(pair.ID, mark) {

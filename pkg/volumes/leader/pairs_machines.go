@@ -15,7 +15,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
-	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
@@ -91,6 +90,6 @@ func (p *pairs) askMachine(ctx context.Context, name string, dead bool) (m stand
 	limited, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	m.Survey, m.Err = p.SurveyStandbys(limited, name)
-	m.Answered = job.IsFailure(m.Err) || errors.Is(m.Err, peer.ErrUnsupported) || errors.Is(m.Err, standby.ErrDiskDead)
+	m.Answered = job.IsFailure(m.Err) || errors.Is(m.Err, standby.ErrDiskDead)
 	return m, nil
 }

@@ -41,8 +41,8 @@ func lastUndisputed(backups []repository.Stored) repository.Stored {
 }
 
 // inheritedStamp returns the history of a directory for which its node reports none. A stamp that a disk has recorded
-// passes only to a node that has the volume for the first time, which may have format 6. Any other node may have gone
-// back to a time before that stamp, so it inherits nothing.
+// passes only to a node that has the volume for the first time: a move of format 6 has left no history there.
+// Any other node may have gone back to a time before that stamp, so it inherits nothing.
 func inheritedStamp(backups []repository.Stored, shape volumedir.Shape) descent.Stamp {
 	last := lastUndisputed(backups)
 	nodes := shape.Nodes()
@@ -54,8 +54,8 @@ func inheritedStamp(backups []repository.Stored, shape volumedir.Shape) descent.
 	return last.Stamp
 }
 
-// describeDescent sets the fields of a new backup that relate it to the earlier backups. A static volume and a node
-// of format 6 report no stamp, so the leader numbers their backups itself.
+// describeDescent sets the fields of a new backup that relate it to the earlier backups. A static volume has no
+// stamp, so the leader numbers its backups itself.
 func (b *backupRun) describeDescent(ctx context.Context, v volumes.Volume, next *repository.Backup, all []repository.Stored) error {
 	if after := highestNumber(all); next.Stamp.Last().Number <= after {
 		next.Stamp = inheritedStamp(all, v.Shape()).Advance("", after)
@@ -68,13 +68,10 @@ func (b *backupRun) describeDescent(ctx context.Context, v volumes.Volume, next 
 	next.Shrunk = found
 	isReported := full.BeforeLoss && !full.LossEnded
 	if found && !isReported {
-		// During an upgrade, the next leader can have format 6. It reads only this mark, and drops the stamps.
-		err := b.Repositories.ChangeBackup(ctx, full, func(now *repository.Backup) {
-			now.BeforeLoss = true
-			now.LossEnded = false
-		})
-		if err != nil {
-			return err
+		if full.LossEnded {
+			if err := b.Repositories.ChangeBackup(ctx, full, func(now *repository.Backup) { now.LossEnded = false }); err != nil {
+				return err
+			}
 		}
 		b.event(ctx, v.Name(), true, "VolumeShrank", "the volume "+describeLoss(full.Backup, *next))
 	}

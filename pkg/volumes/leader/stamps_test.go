@@ -226,22 +226,6 @@ func TestLastFullBackupOutlastsSecondRestore(t *testing.T) {
 	w.expect("data", "agent", "precious")
 }
 
-func TestLastFullBackupOutlastsLeaderOfFormat6(t *testing.T) {
-	w := newWorld(t)
-	w.lead(fencing.Epoch{})
-	dir := w.provision("data", "agent", "precious")
-	w.backUp("full", 1)
-	w.write(dir, "")
-	w.backUp("wiped", 1)
-	w.changeBackups(func(b *repository.Backup) { // that leader writes a record without the fields that it lacks
-		b.Stamp = nil
-		b.Shrunk = false
-	})
-	w.expireSets("full")
-	w.expectBackups("data", "wiped", "full")
-	w.expectProblems("warning volume-shrank")
-}
-
 func TestBackupsWithoutStampsWaitForScanAfterRestore(t *testing.T) {
 	w := newWorld(t)
 	ctx := t.Context()

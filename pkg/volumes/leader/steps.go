@@ -128,17 +128,6 @@ func (m *mover) runJobUnlessGone(ctx context.Context, node string, kind job.Kind
 // unmountTimeout is how long a volume can stay mounted after its pods were deleted.
 const unmountTimeout = 5 * time.Minute
 
-// checkNodes fails for a node of format 3, which lacks this job. It has no trash and compares no copies,
-// which must be known before the pods stop.
-func (m *mover) checkNodes(ctx context.Context) error {
-	if m.Source != m.Target {
-		if _, err := m.runJob(ctx, m.Target, job.Users); err != nil {
-			return err
-		}
-	}
-	return m.checkPodsMayStop(ctx)
-}
-
 // checkPodsMayStop fails if a container has data of the claim outside its directory. That would end with it.
 func (m *mover) checkPodsMayStop(ctx context.Context) error {
 	if m.Source == "" {

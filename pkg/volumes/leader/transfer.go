@@ -73,8 +73,8 @@ func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report,
 	switch action {
 	case operation.InspectTarget:
 		return m.runJob(ctx, m.Target, job.Inspect)
-	case operation.CheckNodes:
-		err = m.checkNodes(ctx)
+	case operation.CheckSource:
+		err = m.checkPodsMayStop(ctx)
 	case operation.ChooseCopy:
 		err = m.chooseCopy(ctx)
 	case operation.RestoreBackup:

@@ -97,8 +97,7 @@ func recordCheck(r *repository.Record, result job.Report, failed error, now time
 		return
 	}
 	r.Checks.Failed, r.Checks.Error = now, failed.Error()
-	// A server of an earlier version reports each failure as damage.
-	damaged := result.Damaged && repository.ShowsDamage(failed.Error()) && !errors.As(failed, new(storageError))
+	damaged := result.Damaged && !errors.As(failed, new(storageError))
 	switch {
 	case damaged && strings.Contains(failed.Error(), repository.ErrMissing.Error()):
 		r.Problem = cmp.Or(r.Problem, repository.ErrMissing.Error()) // it still has its damage when it is back

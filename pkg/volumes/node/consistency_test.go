@@ -106,8 +106,8 @@ func TestBackupLeavesFencedPodFrozen(t *testing.T) {
 	}), hook.FreezeTimeoutAnnotation)
 	expectContent(t, control, "1")
 
-	// A crash has left a hold, a hook, and the record of an earlier version.
-	_, err = m.record(unfinished{Frozen: []string{control}, Post: &hook.Hook{Pod: "db-uid"}})
+	// A crash has left a hold and a hook.
+	_, err = m.record(unfinished{Post: &hook.Hook{Pod: "db-uid"}})
 	must(t, err, m.freezer().Hold(freezer.Holder{Kind: freezer.Backup, ID: "crashed"}, pod))
 	ran := false
 	m.Exec = func(context.Context, hook.Hook) error {
@@ -134,10 +134,10 @@ func TestStartFinishesInterruptedBackup(t *testing.T) {
 		expectContent(t, control, "0") // a frozen container runs no command
 		return errors.New("the container is gone")
 	}
-	for _, u := range []unfinished{{Post: &hook.Hook{}}, {Frozen: []string{control}}} {
-		_, err := m.record(u)
-		must(t, err, os.WriteFile(control, []byte("1"), 0o600))
-	}
+	pod, err := m.freezer().Find("db-uid")
+	must(t, err)
+	_, err = m.record(unfinished{Post: &hook.Hook{Pod: "db-uid"}})
+	must(t, err, m.freezer().Hold(freezer.Holder{Kind: freezer.Backup, ID: "crashed"}, pod))
 	m.finishInterrupted(t.Context(), new(sync.WaitGroup))
 	m.finishInterrupted(t.Context(), new(sync.WaitGroup))
 	if ran != 1 {

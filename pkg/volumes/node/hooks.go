@@ -101,10 +101,6 @@ func (m Machine) withHooks(ctx context.Context, pods []hook.Plan, do func() erro
 		return false, do()
 	}
 	pod, ok := pods[0], true
-	// The node checks these itself, because the leader may have an earlier version.
-	if err := pod.CheckDiskFreeze(); err != nil {
-		return false, err
-	}
 	for _, h := range hook.All(pods[:1]) {
 		h.Pod = pod.UID
 	}

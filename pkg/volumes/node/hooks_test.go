@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"path/filepath"
 	"strings"
@@ -58,13 +57,6 @@ func TestHookThatFreezesDiskAndDoesMoreIsRefused(t *testing.T) {
 		_, err := hook.PlanOf(runningPod("db", "agent", annotations))
 		expectError(t, err, "would stop the whole disk")
 	}
-
-	// The plan of a leader with an earlier version.
-	m, _ := withCgroup(t)
-	m.Exec = func(_ context.Context, h hook.Hook) error { return fmt.Errorf("%q ran", h.Command) }
-	plans := []hook.Plan{{Name: "db", Pre: &hook.Hook{Command: []string{"/sbin/fsfreeze", "--freeze", "/data"}}}}
-	_, err := m.withHooks(t.Context(), plans, func() error { return nil })
-	expectError(t, err, "would stop the whole disk")
 }
 
 // twoPods is a runtime with the containers own-id of the pod db and foreign-id of another one. Like

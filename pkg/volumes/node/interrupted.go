@@ -19,9 +19,7 @@ import (
 
 // unfinished is what the next start must do if kelp is killed during a backup.
 type unfinished struct {
-	// Frozen has the control files of cgroups. Only format 5 and earlier ones write it.
-	Frozen []string   `json:"frozen,omitempty"`
-	Post   *hook.Hook `json:"post,omitempty"`
+	Post *hook.Hook `json:"post,omitempty"`
 
 	file string
 }
@@ -45,7 +43,7 @@ func (m Machine) finishInterrupted(ctx context.Context, later *sync.WaitGroup) {
 		_, _ = atomicfile.ReadJSON(u.file, &u) // nothing followed a write that did not finish
 		left = append(left, u)
 	}
-	if err := m.releaseInterrupted(left); err != nil {
+	if err := m.releaseInterrupted(); err != nil {
 		log.G(ctx).WithError(err).Error("failed to thaw pods of interrupted backup")
 	}
 	for _, u := range left {
@@ -61,17 +59,12 @@ func (m Machine) finishInterrupted(ctx context.Context, later *sync.WaitGroup) {
 	}
 }
 
-func (m Machine) releaseInterrupted(left []unfinished) error {
+func (m Machine) releaseInterrupted() error {
 	f := m.freezer()
 	holders, err := f.Holders(freezer.Backup)
 	failed := []error{err}
 	for _, h := range holders {
 		failed = append(failed, f.Release(h))
-	}
-	for _, u := range left {
-		for _, control := range u.Frozen {
-			failed = append(failed, f.Release(freezer.Holder{Kind: freezer.Backup}, freezer.PodOf(control)))
-		}
 	}
 	return errors.Join(failed...)
 }

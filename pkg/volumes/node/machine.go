@@ -124,10 +124,7 @@ func fetchSecrets(ctx context.Context, url, caFile string, identity []byte) (s r
 		return s, err
 	}
 	err = peer.New(url, settings, secretsTimeout).Call(ctx, http.MethodGet, repository.SecretsFile, nil, &s)
-	switch {
-	case errors.Is(err, peer.ErrUnsupported):
-		return s, errors.New("its version of kelp has no volume backups: upgrade it")
-	case errors.Is(err, peer.ErrNotFound):
+	if errors.Is(err, peer.ErrNotFound) {
 		return s, fmt.Errorf("%w: %w", repository.ErrMissing, err)
 	}
 	return s, err

@@ -141,7 +141,7 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	case http.MethodDelete:
 		var origin volumedir.Origin
-		_ = json.Unmarshal([]byte(r.URL.Query().Get(originQuery)), &origin) // a leader of format 3 sends none
+		_ = json.Unmarshal([]byte(r.URL.Query().Get(originQuery)), &origin) // the data goes to the trash without it, too
 		err = v.Remove(r.Context(), name, r.URL.Query().Get(pathQuery), origin)
 	default:
 		http.Error(w, "method not allowed; use GET, PUT or DELETE", http.StatusMethodNotAllowed)

@@ -15,8 +15,8 @@ import (
 // of the backup, followed by the kind of the mark.
 const marksDir = "kelp-marks"
 
-// Marks are the fields with which format 6 has ordered and kept backups. Format 7 decides by the stamps.
-// It stores Diverged, and sets Follows and BeforeLoss because the next leader can have format 6.
+// Marks are the fields with which format 6 has ordered and kept backups. Later formats decide by the
+// stamps. They store Diverged, and Follows, which places a backup after those without a stamp.
 type Marks struct {
 	// Follows has the short IDs of the volume's earlier backups with a later time. The clock was set back then.
 	Follows []string `json:"follows,omitempty"`
@@ -40,7 +40,7 @@ func (m *Marks) SetDiverged(diverged bool) {
 	m.Undated = false
 }
 
-// Release lets the backup expire with its snapshot. It also ends the marks, which is what format 6 reads.
+// Release lets the backup expire with its snapshot. It also ends the marks, so that no file in marksDir sets them again.
 func (b *Backup) Release() {
 	b.Released = true
 	b.Marks = Marks{Follows: b.Follows, LossEnded: true, DivergenceEnded: true}
@@ -87,8 +87,8 @@ func shortID(id string) string { return id[:min(len(id), 8)] }
 
 func (m Marks) namesAsEarlier(id string) bool { return slices.Contains(m.Follows, shortID(id)) }
 
-// mayAlternateWith reports whether the stamps cannot order two backups. During an upgrade, a leader of format 6 can
-// follow a leader of format 7. After a restore of the cluster it cannot.
+// mayAlternateWith reports whether the stamps cannot order two backups. During the upgrade to format 7, backups with
+// and without stamps could alternate, but not across a restore of the cluster.
 func (b *Stored) mayAlternateWith(other *Stored) bool {
 	if b.Repository.Epoch == other.Repository.Epoch {
 		return len(b.Stamp) == 0 || len(other.Stamp) == 0

@@ -6,11 +6,9 @@ import (
 	"path/filepath"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/child"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
-	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/volumes/node"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -26,27 +24,9 @@ type Machine struct {
 	Reload func(context.Context)
 }
 
-// waitsSinceFormat is the format of the first release that starts no pods while the volumes are copied.
-const waitsSinceFormat = 6
-
-// checkFormat returns an error if the data directory belongs to a release that would start pods.
-func checkFormat(paths config.Paths) error {
-	format, err := datadir.Format(paths)
-	if err != nil {
-		return err
-	}
-	if format != datadir.Empty && format < waitsSinceFormat {
-		return hint.New("an earlier version of kelp uses "+paths.DataDir+", and would start pods during the copy", "start this version first")
-	}
-	return nil
-}
-
 // MachineOf returns the Machine with a configuration.
 func MachineOf(cfg config.Config) (Machine, error) {
 	paths := cfg.Paths()
-	if err := checkFormat(paths); err != nil {
-		return Machine{}, err
-	}
 	m := Machine{Storage: paths.LocalStorage, RunDir: paths.RunDir, Fstab: "/etc/fstab", StopPods: node.MachineOf(cfg).StopPods}
 	m.Reload = func(ctx context.Context) {
 		_, _ = child.Output(ctx, "systemctl", "daemon-reload") // the next boot reads the file, also without systemd

@@ -2,7 +2,6 @@ package standby
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"time"
 )
@@ -109,8 +108,6 @@ func (h *Holder) Park(ctx context.Context) error {
 		return err
 	case !outcome.Applied:
 		return ErrChanged
-	case outcome.Parked.IsZero():
-		return errors.New("a server has an older version of kelp")
 	}
 	return nil
 }

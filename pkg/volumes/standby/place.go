@@ -2,12 +2,10 @@ package standby
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/internal/hint"
-	"github.com/kelp-project/kelp/pkg/internal/peer"
 )
 
 // setUpAdvice is the remedy for a machine without btrfs.
@@ -105,8 +103,6 @@ func (v View) checkClaim() error {
 
 func (m Machine) check() error {
 	switch {
-	case errors.Is(m.Err, peer.ErrUnsupported):
-		return hint.New("the version of kelp on "+m.Name+" has no standby copies", "upgrade it")
 	case !m.writes():
 		return hint.New(m.Name+" "+m.fault(), "kelp doctor")
 	case m.Unsuited != "":

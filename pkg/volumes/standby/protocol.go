@@ -20,20 +20,20 @@ const (
 	// SyncRequest ends a stream that still runs. It takes the Mark of the copy that equals the volume, or an
 	// empty one, and returns that of the copy that counts.
 	SyncRequest = "/sync"
-	// KeepRequest takes the Mark of a copy that has diverged, and moves it to the trash. Format 5 lacks it.
+	// KeepRequest takes the Mark of a copy that has diverged, and moves it to the trash.
 	KeepRequest = "/keep"
 	// CopyRequest takes a stream. The name of its snapshot follows, and the parameters below.
 	CopyRequest = "/copies/"
 )
 
-// The parameters of a CopyRequest. Format 5 has only the first.
+// The parameters of a CopyRequest.
 const (
 	// AgeQuery is the time since the snapshot was begun.
 	AgeQuery = "age"
 	// RunQuery and NumberQuery complete its Mark.
 	RunQuery    = "run"
 	NumberQuery = "number"
-	// StampQuery is the stamp of the volume before the snapshot. A SyncRequest has it, too. Format 6 ignores it.
+	// StampQuery is the stamp of the volume before the snapshot. A SyncRequest has it, too.
 	StampQuery = "stamp"
 	// ReplacesQuery is the name of the copy on the standby from which it descends.
 	ReplacesQuery = "replaces"
@@ -65,7 +65,7 @@ type Survey struct {
 	// Sources and Replicas are by the ID of their pair.
 	Sources  map[string]Source  `json:"sources,omitempty"`
 	Replicas map[string]Replica `json:"replicas,omitempty"`
-	// Histories has those of the pairs whose primary it is or was, by their ID. It is nil only with format 5.
+	// Histories has those of the pairs whose primary it is or was, by their ID.
 	Histories map[string]History `json:"histories,omitzero"`
 	// Arrived says for each move that the request names whether this disk has got its data.
 	Arrived []bool `json:"arrived,omitempty"`
@@ -89,7 +89,7 @@ type Source struct {
 // Replica is the side of the standby.
 type Replica struct {
 	Pair
-	// Copy is the one that counts. Format 5 does not report it.
+	// Copy is the one that counts.
 	Copy volumedir.Mark `json:"copy,omitzero"`
 	// Current is until when the copy has all writes. It is zero while none counts.
 	Current time.Time `json:"current,omitzero"`

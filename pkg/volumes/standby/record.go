@@ -63,7 +63,7 @@ type Record struct {
 type Change struct {
 	To      State  `json:"to,omitempty"`
 	Version string `json:"version,omitempty"`
-	// Park sets Stamp.Parked of an armed record. Format 5 ignores it.
+	// Park sets Stamp.Parked of an armed record.
 	Park bool `json:"park,omitempty"`
 }
 

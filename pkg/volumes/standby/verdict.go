@@ -50,7 +50,7 @@ func (v View) Conclude(last Verdict) Verdict {
 }
 
 // For returns whether the claim fails over with the current record of its pair, and otherwise the reason,
-// if that is known. A leader of format 5 stores no verdicts, and promotes each armed record.
+// if that is known. Until the first verdict, the record decides.
 func (v Verdict) For(r Record, now time.Time) (failsOver bool, reason string) {
 	isArmed := r.State == Armed || r.State == Promoted
 	switch {

@@ -60,8 +60,8 @@ func TestVerdictCountsOnlyWhileFreshAndForItsPair(t *testing.T) {
 		"freed since":     {Verdict{Pair: "pair", Checked: s.Now}, Free, false},
 		"old":             {Verdict{Pair: "pair", Checked: s.Now.Add(-time.Hour)}, Armed, false},
 		"of another pair": {Verdict{Pair: "other", Checked: s.Now}, Armed, false},
-		"format 5, armed": {Verdict{}, Armed, true},
-		"format 5, free":  {Verdict{}, Free, false},
+		"none, armed":     {Verdict{}, Armed, true},
+		"none, free":      {Verdict{}, Free, false},
 	} {
 		s.record.State = c.state
 		if got, _ := c.verdict.For(s.record, s.Now); got != c.want {

@@ -30,11 +30,11 @@ type Inventory struct {
 	// ReadOnly and Full describe its file system.
 	ReadOnly bool `json:"readOnly,omitempty"`
 	Full     bool `json:"full,omitempty"`
-	// NoSpace and NoInodes say why it is full. Nodes before format 6 set neither.
+	// NoSpace and NoInodes say why it is full.
 	NoSpace  bool `json:"noSpace,omitempty"`
 	NoInodes bool `json:"noInodes,omitempty"`
 	// Mounted is set if the directory contains the marker of a volume, and so is not the bare mount point of a
-	// missing disk. Nodes before format 7 never set it.
+	// missing disk.
 	Mounted bool `json:"mounted,omitempty"`
 }
 

@@ -23,8 +23,8 @@ const (
 	StandbyEnded Reason = "standby"
 )
 
-// Origin is what the leader tells a node about data that goes to the trash. A leader of format 3
-// tells nothing.
+// Origin is what the leader tells a node about data that goes to the trash. It is empty in entries
+// that a leader of format 3 has caused.
 type Origin struct {
 	Claim  string `json:"claim,omitempty"` // namespace/name
 	Reason Reason `json:"reason,omitempty"`
@@ -32,7 +32,7 @@ type Origin struct {
 	// Stamp is the history of the data. It is empty before the first backup or transfer, and before format 7.
 	Stamp descent.Stamp `json:"stamp,omitempty"`
 	// Until is when pods could last write to the data, by the clock that also dates backups. It is zero if
-	// the leader does not know that, or has format 4.
+	// the leader does not know that, and in entries of format 4.
 	Until time.Time `json:"until,omitzero"`
 	// MovedTo is the node that has got the volume, if the reason is a move.
 	MovedTo string `json:"movedTo,omitempty"`
@@ -43,7 +43,7 @@ type Origin struct {
 	// Copy says which copy of its pair that is. It is zero if a server with format 5 has put it there.
 	Copy Mark `json:"copy,omitzero"`
 	// Diverged is set for a copy that can have writes which the volume lacks. Its reason is
-	// NodeLost, which format 5 does not let expire either.
+	// NodeLost.
 	Diverged bool `json:"diverged,omitempty"`
 	// Forgotten is set together with Diverged if a restore of the cluster has parted the data from its claim.
 	Forgotten bool `json:"forgotten,omitempty"`

@@ -19,7 +19,7 @@ type Expiry struct {
 	Diverged bool `json:"diverged,omitempty"`
 	// ClaimIsBack is set if that reason is ErrClaimIsBack.
 	ClaimIsBack bool `json:"claimIsBack,omitempty"`
-	// Recreated is set if that reason is ErrRecreated. A node of format 6 sees only the refusal.
+	// Recreated is set if that reason is ErrRecreated.
 	Recreated bool `json:"recreated,omitempty"`
 	// LastOfDeleted is set if that reason is ErrLastOfDeleted.
 	LastOfDeleted bool `json:"lastOfDeleted,omitempty"`

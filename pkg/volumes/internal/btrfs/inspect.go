@@ -24,7 +24,7 @@ type infoArgs struct {
 	_        [288]byte
 	flags    uint64
 	uuid     [16]byte
-	parent   [16]byte
+	_        [16]byte
 	received [16]byte
 	ctransid uint64
 	_        [152]byte
@@ -43,8 +43,6 @@ var ErrNoSubvolume = errors.New("is no subvolume of btrfs")
 // Subvolume describes a subvolume or a snapshot.
 type Subvolume struct {
 	UUID string
-	// Parent is the UUID of the subvolume of which it is a snapshot, or all zeros.
-	Parent string
 	// Changed is the transaction of the last change that has left the page cache. A snapshot has that of
 	// its source.
 	Changed uint64
@@ -75,7 +73,6 @@ func Inspect(path string) (Subvolume, error) {
 	}
 	return Subvolume{
 		UUID:      hex.EncodeToString(info.uuid[:]),
-		Parent:    hex.EncodeToString(info.parent[:]),
 		Changed:   info.ctransid,
 		Received:  info.received != [16]byte{} && info.flags&rootReadOnly != 0,
 		HasNested: children.count > 0,

@@ -3,9 +3,7 @@ package freezer
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -29,13 +27,6 @@ func (f Freezer) Find(uid string) (Pod, error) {
 		return Pod{}, fmt.Errorf("it has no cgroup in %s", f.kernel.root)
 	}
 	return Pod{uid: uid, cgroup: cgroup}, nil
-}
-
-// PodOf returns the pod of a control file, as format 5 has recorded it for a backup.
-func PodOf(control string) Pod {
-	cgroup := filepath.Dir(control)
-	parts := strings.Split(strings.TrimSuffix(filepath.Base(cgroup), ".slice"), "pod")
-	return Pod{uid: strings.ReplaceAll(parts[len(parts)-1], "_", "-"), cgroup: cgroup}
 }
 
 func cgroupsOf(pods ...Pod) (list []string) {
@@ -70,7 +61,7 @@ func (f Freezer) Hold(h Holder, pods ...Pod) error {
 func (f Freezer) CheckFrozen(pods ...Pod) error { return f.kernel.checkFrozen(cgroupsOf(pods...)) }
 
 // Release ends all holds of a holder, and thaws the pods that have no other. Unrecorded are pods that the
-// holder may have frozen without a record, as format 5 did.
+// holder may have frozen without a record.
 func (f Freezer) Release(h Holder, unrecorded ...Pod) error {
 	pods, err := f.withHeld(h, unrecorded)
 	if err != nil || len(pods) == 0 {

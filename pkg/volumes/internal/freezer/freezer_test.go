@@ -32,10 +32,10 @@ func withPods(t *testing.T) (f Freezer, pods []Pod) {
 	root := t.TempDir()
 	must(t, os.WriteFile(root+"/cgroup.controllers", nil, 0o600))
 	f = At(root, t.TempDir()+"/holds")
-	for _, name := range []string{"kubepods-pod0_a.slice", "pod0-b"} {
-		dir := filepath.Join(root, name)
+	for _, pod := range []struct{ uid, cgroup string }{{"0-a", "kubepods-pod0_a.slice"}, {"0-b", "pod0-b"}} {
+		dir := filepath.Join(root, pod.cgroup)
 		must(t, os.Mkdir(dir, 0o700), os.WriteFile(dir+"/cgroup.events", []byte("frozen 1"), 0o600), os.WriteFile(dir+"/cgroup.freeze", []byte("0"), 0o600))
-		p, err := f.Find(PodOf(dir + "/cgroup.freeze").uid)
+		p, err := f.Find(pod.uid)
 		must(t, err)
 		pods = append(pods, p)
 	}

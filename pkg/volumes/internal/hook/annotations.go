@@ -72,7 +72,7 @@ func PlanOf(pod *corev1.Pod) (p Plan, err error) {
 		return p, fmt.Errorf("pod %s: %w", pod.Name, err)
 	}
 	replaced := p.dropDiskFreeze()
-	if err := p.CheckDiskFreeze(); err != nil {
+	if err := p.checkDiskFreeze(); err != nil {
 		return p, err
 	}
 	err = p.readFreeze(pod, replaced)

@@ -75,8 +75,8 @@ func (p *Plan) dropDiskFreeze() (dropped bool) {
 	return dropped
 }
 
-// CheckDiskFreeze returns an error if the hooks of a pod would freeze a disk.
-func (p Plan) CheckDiskFreeze() error {
+// checkDiskFreeze returns an error if the hooks of a pod would freeze a disk.
+func (p Plan) checkDiskFreeze() error {
 	if p.Pre.freezesDisk() || p.Post.freezesDisk() {
 		return fmt.Errorf(`pod %s: its hooks use fsfreeze, which would stop the whole disk of the node: remove that command, and set the annotation %s: "true"`,
 			p.Name, FreezeAnnotation)

@@ -16,7 +16,7 @@ const (
 	ServerPath = "/v1-kelp/volume-jobs/"
 	// NodePath is the path on the machine. The ID of a job follows.
 	NodePath = "/volume-jobs/"
-	// Query is the parameter with the job as JSON. Servers of format 3 forward no request bodies.
+	// Query is the parameter with the job as JSON.
 	Query = "job"
 )
 
@@ -46,9 +46,9 @@ const (
 	Undelete  Kind = "undelete" // stages the entry with the first of IDs
 	Purge     Kind = "purge"    // deletes the entries with IDs
 	Date      Kind = "date"     // returns the size and the last change of the directories with the names in IDs
-	// KeepForgotten makes the entries with IDs stay with a warning. Format 5 lacks it.
+	// KeepForgotten makes the entries with IDs stay with a warning.
 	KeepForgotten Kind = "keep-forgotten"
-	// KeepUndated does so for another cause. Only a leader or a cleanup of format 6 asks for it.
+	// KeepUndated does so for another cause. Only a stored cleanup of format 6 asks for it.
 	KeepUndated Kind = "keep-undated"
 )
 
@@ -59,7 +59,7 @@ const (
 	RetireStandby  Kind = "retire-standby" // on the standby: moves the copy to the trash
 	AssignStandby  Kind = "assign-standby" // on the primary
 	Convert        Kind = "convert"        // stages a subvolume with the files of the volume
-	// MakeStandbyRoom deletes superseded entries of the trash until a copy of Room.Bytes fits. Format 6 lacks it.
+	// MakeStandbyRoom deletes superseded entries of the trash until a copy of Room.Bytes fits.
 	MakeStandbyRoom Kind = "make-standby-room"
 )
 
@@ -127,18 +127,18 @@ type Job struct {
 	IfMissing bool `json:"ifMissing,omitempty"`
 	// IfEmpty makes an import and its swap fail if the volume has files or is in use.
 	IfEmpty bool `json:"ifEmpty,omitempty"`
-	// Pin makes a swap pin the volume, and KeepPin makes a release leave a pin. Format 5 ignores both.
+	// Pin makes a swap pin the volume, and KeepPin makes a release leave a pin.
 	Pin     bool `json:"pin,omitempty"`
 	KeepPin bool `json:"keepPin,omitempty"`
-	// OnlyRestic makes a measurement leave the volumes and their disks alone. Format 5 ignores it.
+	// OnlyRestic makes a measurement leave the volumes and their disks alone.
 	OnlyRestic bool `json:"onlyRestic,omitempty"`
 	// Origin describes the data that the job moves to the trash.
 	Origin volumedir.Origin `json:"origin,omitzero"`
 	// Room is what a stage may delete.
 	Room Room `json:"room,omitzero"`
-	// Claim limits a listing of the trash, unless the node has format 4.
+	// Claim limits a listing of the trash.
 	Claim string `json:"claim,omitempty"`
-	// Unmeasured makes a listing of the trash leave out the sizes. Format 6 ignores it.
+	// Unmeasured makes a listing of the trash leave out the sizes.
 	Unmeasured bool `json:"unmeasured,omitempty"`
 	// Standby is the pair of a job for standby copies.
 	Standby standby.Assignment `json:"standby,omitzero"`
@@ -156,7 +156,7 @@ type Target struct {
 	Location   repository.Location `json:"location,omitzero"`
 	Grant      string              `json:"grant,omitempty"`
 	Create     bool                `json:"create,omitempty"` // the repository does not exist yet
-	// History makes a backup record its stamp. Format 6 ignores it.
+	// History makes a backup record its stamp.
 	History *History `json:"history,omitempty"`
 }
 
@@ -177,7 +177,7 @@ type Report struct {
 	Lost bool `json:"lost,omitempty"`
 	// Damaged is set if a check has failed because of the repository itself.
 	Damaged bool `json:"damaged,omitempty"`
-	// Read is that of the job, unless the server has format 3.
+	// Read is that of the job.
 	Read     *repository.Part `json:"read,omitempty"`
 	Surveyed Surveyed         `json:"surveyed,omitzero"`
 	// Bytes of Total are copied.
@@ -213,7 +213,7 @@ type Report struct {
 	// the Stamps of all volumes, by the names of their PersistentVolumes.
 	Stamp  descent.Stamp            `json:"stamp,omitempty"`
 	Stamps map[string]descent.Stamp `json:"stamps,omitempty"`
-	// Disk is that of the trash. A node of format 4 reports none.
+	// Disk is that of the trash.
 	Disk *Disk `json:"disk,omitempty"`
 	// Trees is the result of a date job, by directory.
 	Trees map[string]Tree `json:"trees,omitempty"`

@@ -1,7 +1,6 @@
 package job
 
-// Survey makes a List job merge the catalog of a repository into its record. A server of format 3
-// ignores it, and reports nothing.
+// Survey makes a List job merge the catalog of a repository into its record.
 type Survey struct {
 	Write     bool `json:"write,omitempty"`     // also update the catalog
 	Inventory bool `json:"inventory,omitempty"` // also list all files

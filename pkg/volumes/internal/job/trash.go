@@ -17,9 +17,9 @@ type Deleted struct {
 	Subvolume string `json:"subvolume,omitempty"`
 	// Changed is the last change of a file that the node has seen. It is set only for data of a lost node.
 	Changed time.Time `json:"changed,omitzero"`
-	// AgeSeconds is for how long kelp has run on the node since the deletion. Format 6 leaves it out.
+	// AgeSeconds is for how long kelp has run on the node since the deletion.
 	AgeSeconds int64 `json:"ageSeconds,omitempty"`
-	// Empty is set if no file in the data of a deleted claim has any content. Format 6 leaves it out.
+	// Empty is set if no file in the data of a deleted claim has any content.
 	Empty bool `json:"empty,omitempty"`
 }
 

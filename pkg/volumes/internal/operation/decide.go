@@ -20,7 +20,7 @@ const (
 	Save Action = iota + 1 // store the transfer, which is at another step
 	Retry
 	InspectTarget
-	CheckNodes
+	CheckSource
 	ChooseCopy
 	RestoreBackup
 	TakeFromTrash
@@ -170,7 +170,7 @@ func (v *View) checkStatic(found volumedir.Volume) error {
 var (
 	stageActions = map[Kind]Action{Restore: RestoreBackup, Undelete: TakeFromTrash, Import: ReceiveFiles, Move: CopyWhilePodsRun}
 	stepActions  = map[Step]Action{
-		StepInspect: CheckNodes, StepStop: StopPods, StepCopy: CopyAndCompare, StepSwap: Swap,
+		StepInspect: CheckSource, StepStop: StopPods, StepCopy: CopyAndCompare, StepSwap: Swap,
 		StepBind: Bind, StepStart: StartPods, StepClean: CleanTarget, StepUndo: UndoWithSwap,
 	}
 )

@@ -65,7 +65,7 @@ func TestDecide(t *testing.T) {
 		{StepSwap, "move dead-source interrupted", Save, StepUndo, "interrupted"},
 		{StepSwap, "move dead-target", Save, StepUndo, "is down"},
 		{StepBind, "move dead-target", Bind, "", ""},
-		{StepInspect, "present", CheckNodes, "", ""},
+		{StepInspect, "present", CheckSource, "", ""},
 		{StepInspect, "done", Save, StepStage, ""},
 		{StepInspect, "present bad-path", Save, StepUndo, "invalid path"},
 		{StepInspect, "if-missing present", Save, StepBind, ""},

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -111,14 +109,7 @@ func (s *sender) follow(ctx context.Context, counts volumedir.Mark) error {
 }
 
 func (s *sender) askToKeep(ctx context.Context, diverged volumedir.Mark) error {
-	err := s.post(ctx, s.Standby, standby.KeepRequest, diverged, nil)
-	// A server passes a path that it does not know to the Kubernetes API, which forbids it to nodes.
-	status, responded := errors.AsType[*peer.StatusError](err)
-	isForbidden := responded && status.Status == http.StatusForbidden
-	if isForbidden || errors.Is(err, peer.ErrUnsupported) {
-		return fmt.Errorf("%w; upgrade kelp on %s, so that it can keep both", errDiverged, s.Standby)
-	}
-	if err != nil {
+	if err := s.post(ctx, s.Standby, standby.KeepRequest, diverged, nil); err != nil {
 		return fmt.Errorf("%w: %w", errDiverged, standbyError{s.Standby, err})
 	}
 	log.G(ctx).WithField("node", s.Standby).Warn("standby kept its copy, because it can have writes that the volume lacks")

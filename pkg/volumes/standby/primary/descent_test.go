@@ -153,20 +153,6 @@ func TestCopiesPauseWithoutRoomForDivergedCopy(t *testing.T) {
 	d.expectOnStandby("rows", []byte("yesterday"))
 }
 
-func TestStandbyOfFormat5IsNotOverwritten(t *testing.T) {
-	t.Parallel()
-	d := newTwoDisks(t, "")
-	d.format5.Store(true)
-	d.copyRows("first", "yesterday")
-	goBack := btrfstest.Save(t, d.machine.Storage)
-	d.copyRows("today")
-	goBack()
-	d.restart()
-	d.expectFailure("upgrade kelp on server")
-	d.expectOnStandby("rows", []byte("today"))
-	d.expectKept() // its streams were incremental
-}
-
 func TestHistoryOutlastsPairOfFormat5(t *testing.T) {
 	t.Parallel()
 	d := newTwoDisks(t, "")

@@ -63,7 +63,9 @@ func (d *twoDisks) startPod(cgroup string) pod {
 	cmd := exec.Command("unshare", "--mount", "sh", "-ec", script, "sh", container, d.sender.volume(), d.t.TempDir())
 	input, err := cmd.StdinPipe()
 	must(d.t, err, cmd.Start())
-	found := freezer.PodOf(cgroup + "/control")
+	_, uid, _ := strings.Cut(strings.TrimSuffix(filepath.Base(cgroup), ".slice"), "pod")
+	found, err := d.machine.freezer().Find(strings.ReplaceAll(uid, "_", "-"))
+	must(d.t, err)
 	d.t.Cleanup(func() {
 		_ = cmd.Process.Kill()
 		must(d.t, d.machine.freezer().Release(d.fence.holder(), found))

@@ -49,7 +49,6 @@ type twoDisks struct {
 	sources *Sources
 	remote  string // the storage directory of the standby
 	store   atomic.Pointer[replica.Store]
-	format5 atomic.Bool // the standby gets only the requests and parameters of format 5
 
 	clock    time.Duration
 	cutOff   atomic.Bool
@@ -91,14 +90,9 @@ func (d *twoDisks) serve() *httptest.Server {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mux := http.NewServeMux()
 		replica.Endpoint{Store: d.store.Load(), Identify: func(*http.Request) string { return "agent" }}.Register(mux.Handle)
-		if d.format5.Load() {
-			r.URL.RawQuery = "age=0s"
-		}
 		switch {
 		case d.cutOff.Load(): // on a connection that was kept
 			panic(http.ErrAbortHandler)
-		case d.format5.Load() && strings.HasSuffix(r.URL.Path, standby.KeepRequest):
-			http.NotFound(w, r)
 		case strings.HasSuffix(r.URL.Path, standby.RecordRequest):
 			var c standby.Change
 			_ = json.NewDecoder(r.Body).Decode(&c)

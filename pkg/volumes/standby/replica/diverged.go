@@ -4,11 +4,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/base32"
-	"path/filepath"
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -51,19 +49,4 @@ func (r *replica) putDiverged(ctx context.Context) error {
 func entryID(pair, snapshot string) string {
 	hash := sha256.Sum256([]byte(pair + snapshot))
 	return strings.ToLower(base32.StdEncoding.EncodeToString(hash[:]))[:len(pair)]
-}
-
-// descends reports whether the received snapshot of a stream descends from the one that counts. A primary
-// of format 5 does not say so, but btrfs does if the stream was incremental.
-func (r *replica) descends(in stream) bool {
-	counts := r.state().Snapshot
-	if counts == "" || in.replaces == counts {
-		return true
-	}
-	before, err := btrfs.Inspect(filepath.Join(r.inbox(), counts))
-	if err != nil {
-		return false
-	}
-	after, err := btrfs.Inspect(filepath.Join(r.inbox(), in.mark.Name))
-	return err == nil && after.Parent == before.UUID
 }

@@ -81,7 +81,7 @@ func (r *replica) receive(ctx context.Context, in stream) error {
 		btrfs.Reclaim(ctx, r.inbox())
 		return errors.Join(err, undropped)
 	}
-	if !r.descends(in) {
+	if counts := r.state().Snapshot; counts != "" && in.replaces != counts {
 		if err := r.putDiverged(ctx); err != nil {
 			return err
 		}

@@ -192,7 +192,7 @@ func TestCutStreamKeepsLastCopy(t *testing.T) {
 	s.expectFiles("the whole stream", "newer", "secret")
 }
 
-func TestFullStreamOfFormat5KeepsLastCopy(t *testing.T) {
+func TestStreamOfUnknownDescentKeepsLastCopy(t *testing.T) {
 	s := newServer(t)
 	s.request("agent", http.MethodPut, standby.CopyRequest+"secondseco?age=0s", streamOf(begin("secondseco"), create("file"), write("file", "unrelated")))
 	s.expectFiles("the stream", "unrelated", "good", "secret")
