@@ -45,7 +45,7 @@ func restoreNamespace(c *cli.Context, cfg config.Config) error {
 	r := namespace.Request{Namespace: c.String("namespace"), DryRun: c.Bool("dry-run"), AllowEmpty: c.Bool("allow-empty-volumes"), Progress: progressTo(c.App.ErrWriter)}
 	r.Questions = volumeQuestions(c, cfg)
 	if r.DryRun {
-		r.Confirm = nil // the results name what it would delete
+		r.Confirm = nil // a dry run changes nothing
 	}
 	var err error
 	if r.Prefer, err = preference(c, copies.PreferBackup); err != nil {

@@ -128,7 +128,6 @@ Examples:
 			Name: "move", Aliases: []string{"mv"}, Usage: "Move a volume to another node", ArgsUsage: "CLAIM NODE",
 			Description: `Copies the data while the pods run, deletes the pods, copies what has changed, compares the copy
 with its source, and moves the source to the trash. The move continues if you interrupt the command.
-If the node must delete data of other claims from its trash to make room, a terminal asks first.
 A move to the claim's standby uses that copy, and needs no restic.
 
 Examples:

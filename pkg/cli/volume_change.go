@@ -119,7 +119,7 @@ func moveVolume(ctx context.Context, v volumeCall) error {
 	if node == "" {
 		return errors.New("the name of the node is empty")
 	}
-	result := v.cluster.MoveAsking(ctx, claim, node, volumeQuestions(v.cli, v.config), progressTo(v.cli.App.ErrWriter))
+	result := v.cluster.Move(ctx, claim, node, progressTo(v.cli.App.ErrWriter))
 	if result.Err != nil {
 		return fmt.Errorf("move %s: %w", claim, result.Err)
 	}

@@ -61,7 +61,7 @@ func describeNewer(plans []volumes.Plan, now time.Time) string {
 	return text.String()
 }
 
-// describeLosses says which data the plans replace, move or delete, and which nodes they do without.
+// describeLosses says which data the plans replace or move, and which nodes they do without.
 func describeLosses(plans []volumes.Plan, cfg config.Config) string {
 	kept := human.HumanDuration(time.Duration(cfg.Volumes.KeepDeleted))
 	fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", kept)
@@ -78,9 +78,6 @@ func describeLosses(plans []volumes.Plan, cfg config.Config) string {
 		}
 		for _, move := range p.Moves {
 			lines = append(lines, fmt.Sprintf("For %s: %s.", p.Claim, move))
-		}
-		if len(p.Purges) > 0 {
-			lines = append(lines, fmt.Sprintf("For %s: %s.", p.Claim, volumes.DescribePurges(p.Purges)))
 		}
 	}
 	return strings.Join(lines, "\n")

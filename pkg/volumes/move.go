@@ -6,14 +6,13 @@ import (
 	"fmt"
 
 	"github.com/kelp-project/kelp/pkg/internal/progress"
-	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 )
 
-// MoveAsking moves the volume of a claim to a node. It asks before that node deletes entries of its trash to make
-// room. It leaves the other claims of the same pods where they are, and names them.
-func (c *Cluster) MoveAsking(ctx context.Context, claim, node string, q Questions, show progress.Func) Result {
+// Move moves the volume of a claim to a node. It leaves the other claims of the same pods where they are, and names
+// them.
+func (c *Cluster) Move(ctx context.Context, claim, node string, show progress.Func) Result {
 	if op, err := c.Operations.Get(ctx, operation.TransferName(claim)); err == nil && op.Active() && op.Kind == operation.Move && op.Transfer.Target == node {
 		return c.result(ctx, op, nil, show)
 	}
@@ -21,19 +20,8 @@ func (c *Cluster) MoveAsking(ctx context.Context, claim, node string, q Question
 	if err != nil || t.Source == t.Target {
 		return Result{Claim: claim, Node: node, Err: err}
 	}
-	room, err := c.roomForMove(ctx, t)
-	if err == nil {
-		err = q.confirm([]Plan{{Claim: claim, Node: node, Purges: room.Purges}})
-	}
-	if err == nil {
-		t, err = c.planMove(ctx, claim, node) // The question can have waited for hours.
-	}
-	if err != nil || t.Source == t.Target {
+	if err := c.checkRoomForMove(ctx, t); err != nil {
 		return Result{Claim: claim, Node: node, Err: err}
-	}
-	if len(room.Purges) > 0 {
-		show.Step(DescribePurges(room.Purges))
-		t.Room = orderOf(room)
 	}
 	if err := c.noteLeftBehind(ctx, &t); err != nil {
 		return Result{Claim: claim, Node: node, Err: err}
@@ -59,29 +47,27 @@ func (c *Cluster) planMove(ctx context.Context, claim, node string) (t operation
 	return t, err
 }
 
-// roomForMove returns what the target must delete in its trash, which is never a copy of the moved claim. If a
-// node does not respond, it allows no purge, and the move itself reports the node.
-func (c *Cluster) roomForMove(ctx context.Context, t operation.Transfer) (*copies.Room, error) {
+// checkRoomForMove returns an error if the volume does not fit on a target that has data in its trash. In all other
+// cases, and if a node does not respond, the move itself reports the cause.
+func (c *Cluster) checkRoomForMove(ctx context.Context, t operation.Transfer) error {
 	if _, works, err := c.PairForMove(ctx, t); err != nil || works {
-		return &copies.Room{}, nil // A standby copy has its room already.
+		return nil // A standby copy has its room already.
 	}
-	trash, err := c.askOnce(ctx, t.Target, job.Job{Kind: job.ListTrash})
+	trash, err := c.askOnce(ctx, t.Target, job.Job{Kind: job.ListTrash, Unmeasured: true})
 	if err != nil || len(trash.Trash) == 0 {
-		return &copies.Room{}, nil
+		return nil
 	}
 	sizes, err := c.askOnce(ctx, t.Source, job.Job{Kind: job.Measure})
 	if err != nil {
-		return &copies.Room{}, nil
+		return nil
 	}
 	found, err := c.FindCopies(ctx, Search{})
-	if err != nil {
-		return nil, err
+	need := sizes.Used[t.Directory]
+	if err != nil || found.shortage(t.Target, need) == 0 {
+		return err
 	}
-	room := found.roomOn(t.Target, func(claim string) bool { return claim == t.Claim })
-	if _, err := room.Reserve(sizes.Used[t.Directory]); err != nil {
-		return nil, fmt.Errorf("%w; kelp deletes no copy of a claim that it moves; kelp volume list --deleted shows the trash, and kelp volume purge --id deletes an entry for good", err)
-	}
-	return room, nil
+	advice := c.adviseOnRoom(ctx, found, t.Target, need, func(claim string) bool { return claim == t.Claim })
+	return fmt.Errorf("%w; %s", found.errFull(t.Target, need), advice)
 }
 
 // noteLeftBehind names the other claims that the pods of a moved claim need on its target.

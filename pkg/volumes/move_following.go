@@ -77,7 +77,6 @@ func (c *Cluster) beginFollowing(ctx context.Context, m operation.NextMove, done
 	if t.Source != m.Source {
 		return last, errOvertaken
 	}
-	t.Room = m.Room
 	t.Follows = true
 	t.PassedOver = evidenceOf(nil, last, time.Now()).Recovered // The move replaces the record of a recovery.
 	op := operation.NewTransfer(operation.Move, t)

@@ -25,8 +25,6 @@ type Plan struct {
 	Node string
 	// Replaces is the node on which the current data of the claim goes to the trash, or "".
 	Replaces string
-	// Purges are the entries of other claims that Node deletes to make room, also for the moves.
-	Purges []Deleted
 	// Moves follow the transfer. They bring a copy from the node that has it to Node, or other claims of its pods.
 	Moves []PlannedMove
 	Err   error
@@ -39,7 +37,7 @@ type Plan struct {
 type Questions struct {
 	// TakeNewest is called with the plans that pass over a newer copy, and reports whether to take those.
 	TakeNewest func([]Plan) (bool, error)
-	// Confirm is called with the plans that replace, move or delete data, or that do without the answer of
+	// Confirm is called with the plans that replace or move data, or that do without the answer of
 	// a node. It can refuse.
 	Confirm func([]Plan) error
 	// Waiting is told for which node or check the command waits.
@@ -102,7 +100,7 @@ func (q Questions) decide(prefer copies.Preference, plan planner) ([]Plan, error
 
 func (q Questions) confirm(plans []Plan) error {
 	harmless := func(p Plan) bool {
-		keepsAll := p.Replaces == "" && len(p.Purges) == 0 && len(p.Moves) == 0
+		keepsAll := p.Replaces == "" && len(p.Moves) == 0
 		knowsAll := len(p.Unasked) == 0 || p.ForCopy || p.Taken.State == copies.InUse
 		return keepsAll && knowsAll || p.Err != nil
 	}

@@ -66,9 +66,6 @@ func (p Plan) announce(show progress.Func) {
 	for _, m := range p.Moves {
 		show.Step(m.String())
 	}
-	if len(p.Purges) > 0 {
-		show.Step(DescribePurges(p.Purges))
-	}
 }
 
 func (c *Cluster) start(ctx context.Context, p *Plan) {

@@ -1,123 +1,170 @@
 package volumes
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// DescribePurges says what nodes delete to make room, or returns "".
-func DescribePurges(entries []Deleted) string {
-	var names []string
-	for _, d := range entries {
-		names = append(names, job.Reason(fmt.Sprintf("%s of %s (%s at %s)", d.ID, d.Claim, d.Reason, d.Deleted.UTC().Format(time.RFC3339))))
+// checkRoom fails the plans whose backups and moves do not fit on their nodes. If a move does not fit and no pod
+// needs it, the volume stays on the node that has the copy. spares reports whether the command recovers a claim.
+func (c *Cluster) checkRoom(ctx context.Context, found Found, plans []Plan, spares func(claim string) bool) {
+	total := map[string]int64{} // by node, so that one purge makes room for all plans
+	for _, p := range plans {
+		total[p.Node] += p.bytesToWrite()
 	}
-	if len(names) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("to make room, node %s deletes for good from its trash: %s", entries[0].Node, strings.Join(names, ", "))
-}
-
-// makeRoom names the entries that must leave the trash for the backups and the moves of the plans, or fails the
-// plans that do not fit. It never names one of a claim for which spares is true.
-func (f Found) makeRoom(plans []Plan, spares func(claim string) bool) {
-	rooms := map[string]*copies.Room{}
+	granted := map[string]int64{}
 	for i := range plans {
 		p := &plans[i]
-		if !p.begins() {
+		need := p.bytesToWrite()
+		if need == 0 || found.shortage(p.Node, granted[p.Node]+need) == 0 {
+			granted[p.Node] += need
 			continue
 		}
-		if rooms[p.Node] == nil {
-			rooms[p.Node] = f.roomOn(p.Node, spares)
-		}
-		p.Err = f.reserve(p, rooms[p.Node])
-	}
-	for i := range plans {
-		p := &plans[i]
-		if !p.begins() {
-			continue
-		}
-		var order job.Room
-		if room := rooms[p.Node]; room != nil {
-			order = orderOf(room)
-		}
-		if p.Taken.Kind == copies.Backup {
-			p.transfer.Room = order
-		}
-		for _, m := range p.Moves {
-			m.Room = order
-			p.transfer.Then = append(p.transfer.Then, m.NextMove)
-		}
+		p.refuseForSpace(found.errFull(p.Node, total[p.Node]), c.adviseOnRoom(ctx, found, p.Node, total[p.Node], spares))
 	}
 }
 
-// roomOn returns the room of a node. It also spares each claim whose directory is missing or out of reach,
-// because the trash can have its last copy. It spares the former data that kelp keeps for a claim that was created
-// again.
-func (f Found) roomOn(node string, spares func(claim string) bool) *copies.Room {
-	formers := f.FormerVolumes()
-	listed := f.facts.Nodes[node]
-	listed.Trash = slices.DeleteFunc(slices.Clone(listed.Trash), func(d Deleted) bool {
-		return slices.ContainsFunc(formers[d.Claim], func(former copies.Former) bool { return former.Kept && former.Entry.ID == d.ID })
-	})
-	return copies.RoomOn(node, listed, func(claim string) bool {
-		_, exists := f.volumeOf(claim)
-		isAtHand := slices.ContainsFunc(f.Of(claim), func(c copies.Copy) bool { return c.State == copies.InUse })
-		needsCopy := exists && !isAtHand
-		return needsCopy || spares(claim)
-	})
-}
-
-// reserve takes the space for a plan from the room of its node. If a move does not fit and no pod needs it, the
-// volume stays on the node that has the copy.
-func (f Found) reserve(p *Plan, room *copies.Room) error {
-	restores := p.Taken.Kind == copies.Backup && !volumedir.IsStaticName(p.transfer.Directory)
-	if !restores && len(p.Moves) == 0 {
-		return nil
+// bytesToWrite returns the space that the plan needs on its node, as far as that is known.
+func (p Plan) bytesToWrite() (bytes int64) {
+	if !p.begins() {
+		return 0
 	}
-	var bytes int64
-	if restores {
-		bytes = p.Taken.Backup.Used
+	if p.Taken.Kind == copies.Backup && !volumedir.IsStaticName(p.transfer.Directory) {
+		bytes = max(p.Taken.Backup.Used, 0)
 	}
 	for _, m := range p.Moves {
 		bytes += max(m.bytes, 0)
 	}
-	var err error
-	p.Purges, err = room.Reserve(bytes)
-	err = p.explainFull(err)
-	if err == nil || len(p.Moves) == 0 {
-		return err
-	}
-	if p.Moves[0].Needed {
-		return fmt.Errorf("the claims of its pods must all be on node %s: %w", p.Node, err)
-	}
-	p.transfer.AddNote(notMoved(p.Moves[0].NextMove, err).Error())
-	p.Moves = nil
-	p.Node = p.transfer.Target
-	return nil
+	return bytes
 }
 
-func orderOf(room *copies.Room) job.Room {
-	order := job.Room{Bytes: room.Need}
-	for _, d := range room.Purges {
-		order.IDs = append(order.IDs, d.ID)
+func (p *Plan) refuseForSpace(full error, advice string) {
+	if p.Newer != nil && p.Newer.Kind != copies.Backup {
+		full = fmt.Errorf("%w; --prefer newest needs no space, and takes %s", full, p.Newer)
 	}
-	return order
+	full = fmt.Errorf("%w; %s", full, advice)
+	switch {
+	case len(p.Moves) == 0:
+		p.Err = full
+	case p.Moves[0].Needed:
+		p.Err = fmt.Errorf("the claims of its pods must all be on node %s: %w", p.Node, full)
+	default:
+		p.transfer.AddNote(notMoved(p.Moves[0].NextMove, full).Error())
+		p.Moves = nil
+		p.Node = p.transfer.Target
+	}
 }
 
-// explainFull adds the ways out to the error for a backup that does not fit.
-func (p Plan) explainFull(full error) error {
-	if full == nil {
+// shortage returns how many bytes a node lacks to store need more. A node that has not reported its space decides
+// itself.
+func (f Found) shortage(node string, need int64) int64 {
+	disk := f.facts.Nodes[node].Disk
+	if disk == nil || disk.Total == 0 {
+		return 0
+	}
+	return max(need-(disk.Free-disk.Reserve), 0)
+}
+
+// errFull returns the error for a node with a shortage.
+func (f Found) errFull(node string, need int64) error {
+	disk := f.facts.Nodes[node].Disk
+	return fmt.Errorf("not enough disk space on node %s: %s free, %s needed, and %s must stay free (%w)",
+		node, printable.Size(disk.Free), printable.Size(need), printable.Size(disk.Reserve), unix.ENOSPC)
+}
+
+// adviseOnRoom says how to make room for need bytes on a node. It proposes only entries of the trash that would
+// expire in time anyway.
+func (c *Cluster) adviseOnRoom(ctx context.Context, found Found, node string, need int64, spares func(claim string) bool) string {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	entries := enoughToFree(found.shortage(node, need), found.dispensableOn(node, spares), func(d Deleted) bool {
+		return d.Reason == volumedir.DataReplaced || c.CheckExpiry(ctx, fencing.Epoch{}, d.Entry) == nil
+	})
+	if len(entries) == 0 {
+		return "free some space there: kelp volume list --deleted shows the trash"
+	}
+	return describePurge(entries)
+}
+
+// dispensableOn returns the entries in the trash of a node that kelp may propose for a purge: spare copies first,
+// and then the oldest. It omits each entry that a claim may be waiting for.
+func (f Found) dispensableOn(node string, spares func(claim string) bool) []Deleted {
+	uses := map[string]int{} // kelp volume purge --id deletes the entries with that ID on all nodes
+	for _, n := range f.facts.Nodes {
+		for _, d := range n.Trash {
+			uses[d.ID]++
+		}
+	}
+	var spare, others []Deleted
+	for _, d := range f.facts.Nodes[node].Trash {
+		exists := f.facts.ClaimsByName[d.Claim] != nil
+		isAtHand := slices.ContainsFunc(f.Of(d.Claim), func(c copies.Copy) bool { return c.State == copies.InUse })
+		switch {
+		case !d.Expendable(), spares(d.Claim), uses[d.ID] > 1:
+		case exists && (!isAtHand || d.Reason == volumedir.ClaimDeleted):
+		case d.IsSuperseded():
+			spare = append(spare, d)
+		default:
+			others = append(others, d)
+		}
+	}
+	byAge := func(a, b Deleted) int { return a.Deleted.Compare(b.Deleted) }
+	slices.SortStableFunc(spare, byAge)
+	slices.SortStableFunc(others, byAge)
+	return append(spare, others...)
+}
+
+// enoughToFree returns the first candidates that may go and that free some bytes together, without those that are
+// not needed for this. It returns nil if all of them are not enough.
+func enoughToFree(bytes int64, candidates []Deleted, mayGo func(Deleted) bool) []Deleted {
+	var chosen []Deleted
+	for _, d := range candidates {
+		if bytes <= 0 || !mayGo(d) {
+			continue
+		}
+		if d.Bytes < 0 { // too large to measure in time
+			return []Deleted{d}
+		}
+		chosen = append(chosen, d)
+		bytes -= d.Bytes
+	}
+	if bytes > 0 {
 		return nil
 	}
-	text := "kelp deletes no copy of a claim that it recovers"
-	if p.Newer != nil && p.Newer.Kind != copies.Backup {
-		text += "; --prefer newest needs no space, and takes " + p.Newer.String()
+	for i, d := range slices.Backward(chosen) {
+		if bytes+d.Bytes <= 0 {
+			bytes += d.Bytes
+			chosen = slices.Delete(chosen, i, i+1)
+		}
 	}
-	return fmt.Errorf("%w; %s; kelp volume list --deleted shows the trash, from which kelp volume undelete takes an entry, and kelp volume purge --id deletes one", full, text)
+	return chosen
+}
+
+// describePurge says what a purge of some entries deletes, and ends with its commands. These contain only IDs,
+// which entriesOf has checked.
+func describePurge(entries []Deleted) string {
+	var names, commands []string
+	backups := ""
+	for _, d := range entries {
+		claim := cmp.Or(d.Claim, "an unknown claim")
+		names = append(names, job.Reason(fmt.Sprintf("%s (%s at %s)", claim, d.Reason, d.Deleted.UTC().Format(time.RFC3339))))
+		commands = append(commands, "kelp volume purge --id "+d.ID)
+		if d.Reason == volumedir.ClaimDeleted {
+			backups = ", which also lets the backups of a deleted claim expire"
+		}
+	}
+	return fmt.Sprintf("to make room, you can delete the former data of %s from the trash for good%s: %s",
+		strings.Join(names, " and "), backups, strings.Join(commands, " && "))
 }

@@ -1,40 +1,76 @@
 package volumes
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-func TestRestoreMakesNoRoomWithFormerDataOfRecreatedClaim(t *testing.T) {
-	now := time.Now()
-	node := copies.Node{Disk: &job.Disk{Total: 100}}
-	for i, name := range []string{"recreated", "gone"} {
-		entry := volumedir.Entry{
-			ID:        name,
-			Origin:    volumedir.Origin{Claim: "shop/" + name, Reason: volumedir.ClaimDeleted},
-			Directory: volumedir.Name("pvc-11111111-1111-1111-1111-111111111111", "shop", name),
-			Deleted:   now.Add(time.Duration(i-2) * time.Hour),
-		}
-		node.Trash = append(node.Trash, Deleted{Entry: entry, Bytes: 10})
+func trashEntry(name string, reason volumedir.Reason, hour int, bytes int64) Deleted {
+	return Deleted{Bytes: bytes, Entry: volumedir.Entry{
+		ID:        name,
+		Origin:    volumedir.Origin{Claim: "shop/" + name, Reason: reason},
+		Directory: volumedir.Name("pvc-11111111-1111-1111-1111-111111111111", "shop", name),
+		Deleted:   time.Date(2027, 1, 2, hour, 0, 0, 0, time.UTC),
+	}}
+}
+
+func idsOfEntries(entries []Deleted) string {
+	var ids []string
+	for _, d := range entries {
+		ids = append(ids, d.ID)
 	}
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(now)}}
+	return strings.Join(ids, " ")
+}
+
+func TestNoPurgeIsProposedOfDataThatClaimMayNeed(t *testing.T) {
+	twice := trashEntry("twice", volumedir.ClaimDeleted, 1, 10)
 	facts := copies.Facts{
-		Now:          now,
-		Nodes:        map[string]copies.Node{"a": node},
-		ClaimsByName: map[string]*corev1.PersistentVolumeClaim{"shop/recreated": claim},
+		Nodes: map[string]copies.Node{"b": {Trash: []Deleted{twice}}, "a": {Trash: []Deleted{
+			trashEntry("newer", volumedir.ClaimDeleted, 3, 10),
+			trashEntry("older", volumedir.DataReplaced, 2, 10),
+			trashEntry("moved", volumedir.VolumeMoved, 4, 10),
+			trashEntry("recovered", volumedir.ClaimDeleted, 1, 10),
+			trashEntry("recreated", volumedir.ClaimDeleted, 1, 10),
+			trashEntry("missing", volumedir.DataReplaced, 1, 10),
+			trashEntry("lost", volumedir.NodeLost, 1, 10),
+			twice,
+		}}},
+		ClaimsByName: map[string]*corev1.PersistentVolumeClaim{"shop/recreated": {}, "shop/missing": {}},
 	}
-	room := Found{facts: facts, byClaim: copies.List(facts)}.roomOn("a", func(string) bool { return false })
-	if purges, err := room.Reserve(10); err != nil || len(purges) != 1 || purges[0].ID != "gone" {
-		t.Errorf("the restore deletes %+v: %v", purges, err)
+	found := Found{facts: facts, byClaim: copies.List(facts)}
+	got := idsOfEntries(found.dispensableOn("a", func(claim string) bool { return claim == "shop/recovered" }))
+	if want := "moved older newer"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
-	if purges, err := room.Reserve(10); err == nil {
-		t.Errorf("a further restore deletes %+v", purges)
+}
+
+func TestProposedPurgeIsEnoughAndNoLarger(t *testing.T) {
+	candidates := []Deleted{
+		trashEntry("needed", volumedir.VolumeMoved, 1, 1000),
+		trashEntry("small", volumedir.ClaimDeleted, 2, 1),
+		trashEntry("medium", volumedir.ClaimDeleted, 3, 10),
+		trashEntry("large", volumedir.ClaimDeleted, 4, 100),
+	}
+	for bytes, want := range map[int64]string{1: "small", 2: "medium", 11: "small medium", 12: "large", 105: "medium large", 112: ""} {
+		got := idsOfEntries(enoughToFree(bytes, candidates, func(d Deleted) bool { return d.ID != "needed" }))
+		if got != want {
+			t.Errorf("%d bytes: got %q, want %q", bytes, got, want)
+		}
+	}
+}
+
+func TestProposedPurgeEndsWithCommandsWithoutTextOfNodes(t *testing.T) {
+	odd := trashEntry("second", volumedir.DataReplaced, 2, 1)
+	odd.Claim = "shop/a\nreboot"
+	got := describePurge([]Deleted{trashEntry("first", volumedir.ClaimDeleted, 1, 1), odd})
+	wantEnd := "expire: kelp volume purge --id first && kelp volume purge --id second"
+	if !strings.HasSuffix(got, wantEnd) || !strings.Contains(got, "shop/first (deleted at 2027-01-02T01:00:00Z)") || strings.Contains(got, "\n") {
+		t.Errorf("got %q", got)
 	}
 }

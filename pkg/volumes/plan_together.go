@@ -19,7 +19,7 @@ import (
 type layout struct {
 	// named is the node that the user has chosen, or "".
 	named string
-	// spares reports whether the command recovers a claim, so that no copy of it may be purged.
+	// spares reports whether the command recovers a claim, so that kelp proposes to purge none of its copies.
 	spares func(claim string) bool
 	// saved are pods and workloads that the command is about to create.
 	saved []runtime.Object
@@ -41,7 +41,7 @@ func (m PlannedMove) String() string {
 }
 
 // arrange completes the plans of a command. It sends the claims of each pod to one node, adds the moves that
-// this takes, and makes room for all of it.
+// this takes, and checks that all of it fits.
 func (c *Cluster) arrange(ctx context.Context, found Found, plans []Plan, l layout) error {
 	var claims []string
 	for _, p := range plans {
@@ -62,7 +62,7 @@ func (c *Cluster) arrange(ctx context.Context, found Found, plans []Plan, l layo
 			plans[i].Moves = append(p.Moves, PlannedMove{NextMove: own, bytes: p.Taken.Bytes})
 		}
 	}
-	found.makeRoom(plans, func(claim string) bool { return l.spares(claim) || groups.With(claim) != nil })
+	c.checkRoom(ctx, found, plans, func(claim string) bool { return l.spares(claim) || groups.With(claim) != nil })
 	return nil
 }
 

@@ -150,10 +150,8 @@ func (p Plan) Notes() []string {
 	for _, m := range p.Moves {
 		notes = append(notes, m.String())
 	}
-	for _, text := range []string{p.transfer.Note, DescribePurges(p.Purges)} {
-		if text != "" {
-			notes = append(notes, text)
-		}
+	if p.transfer.Note != "" {
+		notes = append(notes, p.transfer.Note)
 	}
 	return notes
 }

@@ -266,7 +266,10 @@ func (c *volumeCluster) trashMakesRoom(t *testing.T) {
 	s.AwaitOutput(t, "kelp volume list --deleted | grep -o 'shop/\\(older\\|newer\\)'", "shop/newer")
 	// On a terminal, the question does not depend on where the output goes.
 	expectIn(t, s.MustShell(t, `echo n | script -qec 'kelp volume purge >/root/out 2>&1' /dev/null || true`), "shop/newer", "Continue?")
-	expectIn(t, s.MustShell(t, "kelp volume restore shop/data --node "+s.Name+" --to third 2>&1"), "from its trash: shop/newer")
+	restore := "kelp volume restore shop/data --node " + s.Name + " --to third"
+	expectIn(t, s.MustShell(t, "if "+restore+" 2>/root/out; then exit 1; fi; cat /root/out"), "former data of shop/newer")
+	expectIn(t, s.MustShell(t, `eval "$(grep -o 'kelp volume purge --id .*' /root/out)"`), "of shop/newer")
+	s.MustShell(t, restore)
 	s.MustShell(t, "rm "+storage+"/filler")
 	s.AwaitOutput(t, "kelp kubectl -n shop get pvc third -o jsonpath={.status.phase}", "Bound")
 	s.MustKubectl(t, "-n", "shop", "delete", "pvc", "third")

@@ -2,15 +2,11 @@ package copies
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -120,35 +116,6 @@ func TestChoose(t *testing.T) {
 		}
 		if len(got.Notes()) != len(got.PassedOver) {
 			t.Errorf("%s: the notes are %q", name, got.Notes())
-		}
-	}
-}
-
-func TestRoomSparesRecoveredClaimsAndLostData(t *testing.T) {
-	t.Parallel()
-	entry := func(id, claim string, reason volumedir.Reason, hour int) job.Deleted {
-		origin := volumedir.Origin{Claim: claim, Reason: reason}
-		return job.Deleted{Entry: volumedir.Entry{ID: id, Origin: origin, Deleted: noon.Add(time.Duration(hour) * time.Hour)}, Bytes: 10}
-	}
-	node := Node{Disk: &job.Disk{Total: 100, Free: 11, Reserve: 6}, Trash: []job.Deleted{
-		entry("newer", "team/b", volumedir.ClaimDeleted, 4), entry("own", "shop/db", volumedir.ClaimDeleted, 1),
-		entry("lost", "team/a", volumedir.NodeLost, 2), entry("older", "team/a", volumedir.VolumeMoved, 3),
-	}}
-	room := RoomOn("one", node, func(claim string) bool { return claim == "shop/db" })
-	for _, c := range []struct {
-		bytes int64
-		want  string
-	}{{5, ""}, {1, "older"}, {20, "no space"}, {9, ""}, {10, "newer"}, {1, "no space"}} {
-		purges, err := room.Reserve(c.bytes)
-		got := ""
-		for _, d := range purges {
-			got += d.ID
-		}
-		if errors.Is(err, unix.ENOSPC) {
-			got += "no space"
-		}
-		if got != c.want {
-			t.Fatalf("%d bytes after %d: %q, want %q", c.bytes, room.Need, got, c.want)
 		}
 	}
 }

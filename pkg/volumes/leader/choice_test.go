@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -69,30 +68,46 @@ func TestSilentNodeIsNotTakenToHideNothing(t *testing.T) {
 	expectText(t, strings.Join(warnings, "\n"), "could not check", "node agent")
 }
 
-func TestMovesSpareTheirClaimAndAskBeforePurges(t *testing.T) {
+// purgeAsProposed checks that a refusal proposes to purge only the entry of a claim, and purges it.
+func (s *site) purgeAsProposed(refusal, claim string) {
+	s.t.Helper()
+	trash, err := s.ListTrash(s.t.Context(), time.Hour)
+	must(s.t, err)
+	entries := trash.Of(claim)
+	if len(entries) != 1 || strings.Count(refusal, "kelp volume purge") != 1 {
+		s.t.Fatalf("the trash has %+v, and kelp says: %s", entries, refusal)
+	}
+	expectText(s.t, refusal, "former data of "+claim, "kelp volume purge --id "+entries[0].ID)
+	must(s.t, s.Purge(s.t.Context(), entries))
+}
+
+func TestMoveThatDoesNotFitProposesPurgeOfOtherClaim(t *testing.T) {
 	s := siteWithNewerData(t)
 	s.play(step{action: move, node: "other"}, step{action: install, claim: "team/db"}, step{action: deleteClaim, claim: "team/db"})
 	s.play(step{action: fillDisk, variant: 1})
-	refuse := volumes.Questions{Confirm: func(plans []volumes.Plan) error {
-		if purges := plans[0].Purges; len(purges) != 1 || purges[0].Claim != "team/db" {
-			t.Errorf("the purges are %+v, want only that of team/db", purges)
-		}
-		return errors.New("declined")
-	}}
-	expectError(t, s.MoveAsking(t.Context(), "shop/db", "agent", refuse, nil).Err, "declined")
-
-	s.play(step{action: deleteClaim})
-	r := volumes.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest, Node: "agent", Questions: refuse}
-	expectError(t, s.Restore(t.Context(), r, nil).Err, "declined")
-	r.Confirm = nil
-	must(t, s.Restore(t.Context(), r, nil).Err)
+	s.purgeAsProposed(s.play(step{action: move}), "team/db")
+	s.expectRecords("shop/db", "other", 2)
+	must(t, s.Move(t.Context(), "shop/db", "agent", nil).Err)
 	s.expectRecords("shop/db", "agent", 2)
-	expectFiles(t, s.machines["agent"].Paths.LocalStorage+"/.trash/*/data/"+recordPrefix+"*", 2)
+}
+
+func TestUndeletedVolumeStaysIfItsMoveDoesNotFit(t *testing.T) {
+	s := siteWithNewerData(t)
+	s.play(step{action: move, node: "other"}, step{action: install, claim: "team/db"}, step{action: deleteClaim, claim: "team/db"})
+	s.play(step{action: fillDisk, variant: 1}, step{action: deleteClaim})
+	result := s.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest, Node: "agent"}, nil)
+	must(t, result.Err)
+	s.expectRecords("shop/db", "other", 2)
+	s.purgeAsProposed(result.Note, "team/db")
 }
 
 func TestMoveSparesLastCopyOfClaimWhoseNodeIsSilent(t *testing.T) {
 	s := siteWithNewerData(t)
 	s.play(step{action: move, node: "other"}, step{action: cutOff}, step{action: install, claim: "team/db", node: "server"}, step{action: fillDisk, variant: 1})
-	expectError(t, s.Move(t.Context(), "team/db", "agent", nil).Err, "not enough disk space")
+	refusal := s.Move(t.Context(), "team/db", "agent", nil).Err
+	expectError(t, refusal, "not enough disk space")
+	if strings.Contains(refusal.Error(), "kelp volume purge") {
+		t.Errorf("kelp proposes to purge the only copy within reach: %v", refusal)
+	}
 	expectFiles(t, s.machines["agent"].Paths.LocalStorage+"/.trash/*/data/"+recordPrefix+"*", 2)
 }

@@ -38,7 +38,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/internal/servehttp2"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -382,9 +381,4 @@ func expectContent(t *testing.T, file, want string) {
 	if got, err := os.ReadFile(file); strings.TrimSpace(string(got)) != want {
 		t.Errorf("%s contains %q, want %q: %v", file, got, want, err)
 	}
-}
-
-// Move moves the volume of a claim without questions.
-func (w *world) Move(ctx context.Context, claim, node string, show progress.Func) volumes.Result {
-	return w.MoveAsking(ctx, claim, node, volumes.Questions{}, show)
 }

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -79,18 +80,21 @@ func TestClaimOfFailedNamespaceRestoreCanBeUndeleted(t *testing.T) {
 	s.expectRecords("shop/db", "agent", 2)
 }
 
-func TestDryRunNamesChoiceAndPurgesAndChangesNothing(t *testing.T) {
+func TestDryRunNamesChoiceAndLackOfSpaceAndChangesNothing(t *testing.T) {
 	s := siteWithNewerData(t)
 	s.play(step{action: install, claim: "team/db"}, step{action: deleteClaim, claim: "team/db"}, step{action: deleteNamespace}, step{action: fillDisk})
 	before := s.findCopies()
 	r := namespace.Request{Namespace: "shop", DryRun: true, API: s.clients, Volumes: s.Cluster}
 	results, err := namespace.Restore(t.Context(), s.snapshots[0], r)
-	must(t, err)
-	expectText(t, notesOf(results), "data from set-0-", "the trash has newer data", "deletes for good from its trash", "of team/db")
+	expectText(t, fmt.Sprint(notesOf(results), err), "--prefer newest", "former data of team/db")
 	if after := s.findCopies(); len(after) != len(before) {
 		t.Errorf("the dry run has changed the copies from %v to %v", before, after)
 	}
-	expectText(t, s.play(step{action: restoreNamespace}), "the trash has newer data", "of team/db")
+	s.purgeAsProposed(s.play(step{action: restoreNamespace}), "team/db")
+	results, err = namespace.Restore(t.Context(), s.snapshots[0], r)
+	must(t, err)
+	expectText(t, notesOf(results), "data from set-0-", "the trash has newer data")
+	expectText(t, s.play(step{action: restoreNamespace}), "the trash has newer data")
 	s.expectRecords("shop/db", "agent", 1)
 }
 

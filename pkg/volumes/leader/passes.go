@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/containerd/log"
 
@@ -56,12 +55,8 @@ func (m *mover) stage(ctx context.Context, r repository.Record, j job.Job, activ
 	}
 	at.Directory = m.Directory
 	j.Kind, j.Operation, j.Targets = job.Stage, m.op.ID, []job.Target{at}
-	j.Room = m.Room
 	j.Subvolume = m.wantsSubvolume()
 	answer, err := m.c.Jobs.Run(ctx, m.Target, j, func(r job.Report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
-	if len(answer.Purged) > 0 {
-		m.AddNote("to make room, node " + m.Target + " deleted data of these claims from its trash: " + job.Reason(strings.Join(answer.Purged, ", ")))
-	}
 	if err == nil && answer.ChangedLink != "" {
 		m.AddNote("check the target of link " + job.Reason(answer.ChangedLink) + ": restic before 0.16 replaces bytes that are not UTF-8")
 	}

@@ -37,7 +37,7 @@ func (s *site) check(before []foundCopy, e effect) violation {
 	said := strings.Join(s.said, "\n")
 	purges := strings.Join(s.purges, "\n")
 	s.state.Unlock()
-	found := s.checkKept(before, after, e, said, purges)
+	found := s.checkKept(before, after, e, purges)
 	if found.rule == "" && e.expires {
 		found = s.checkExpiry(before, after)
 	}
@@ -96,7 +96,7 @@ func (s *site) dateIfChosen(c foundCopy, before []foundCopy, e effect) {
 }
 
 // checkKept requires a reason for each copy that has ended with the last instance of a record.
-func (s *site) checkKept(before, after []foundCopy, e effect, said, purges string) violation {
+func (s *site) checkKept(before, after []foundCopy, e effect, purges string) violation {
 	left := sets.New[string]()
 	for _, c := range after {
 		left = left.Union(c.files)
@@ -107,10 +107,8 @@ func (s *site) checkKept(before, after []foundCopy, e effect, said, purges strin
 		case left.IsSuperset(c.files), onPurpose:
 		case !c.isExpendable() || !strings.Contains(purges, c.claim):
 			return violation{"a record is in no copy", "it was in " + c.String()}
-		case e.recovers != nil && e.recovers(c.claim):
-			return violation{"making room has deleted a copy of a claim that was being recovered", "it was " + c.String()}
-		case e.isCommand && !strings.Contains(said, c.name):
-			return violation{"a command has deleted an entry of the trash without naming it", "it was " + c.String()}
+		case e.isCommand:
+			return violation{"a command has deleted an entry of the trash", "it was " + c.String()}
 		}
 	}
 	return violation{}

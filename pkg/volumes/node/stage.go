@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -56,7 +57,7 @@ func (t *task) fill(ctx context.Context, repo restic.Repository, dir string, res
 		if err := keepPlainFiles(ctx, dir); err != nil {
 			return fmt.Errorf("prepare earlier copy: %w", err)
 		}
-	} else if err := t.prepareEmpty(ctx, repo.Program, dir); err != nil {
+	} else if err := t.prepareEmpty(repo.Program, dir); err != nil {
 		return err
 	}
 	if t.Preliminary && !repo.Program.RestoresChanges() {
@@ -74,13 +75,13 @@ func (t *task) fill(ctx context.Context, repo restic.Repository, dir string, res
 }
 
 // prepareEmpty checks that the backup fits into an empty directory, and that its files inherit no ACL.
-func (t *task) prepareEmpty(ctx context.Context, program restic.Program, dir string) error {
+func (t *task) prepareEmpty(program restic.Program, dir string) error {
 	_ = unix.Removexattr(dir, defaultACL) // most have none
 	need := t.Backup.Used
 	if !program.RestoresHoles() {
 		need = max(need, t.Backup.Bytes)
 	}
-	return t.checkRoom(ctx, dir, need)
+	return disk.Check(dir, need)
 }
 
 // keepPlainFiles removes all from an earlier copy but directories, and regular files with one link.

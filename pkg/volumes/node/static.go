@@ -73,14 +73,6 @@ func (t *task) stageStatic(ctx context.Context, s volumedir.Static, at job.Targe
 	return s.Complete()
 }
 
-// checkRoom returns an error unless need bytes fit into a staging directory.
-func (t *task) checkRoom(ctx context.Context, dir string, need int64) error {
-	if disk.Same(dir, t.Paths.LocalStorage) {
-		return t.makeRoom(ctx, need)
-	}
-	return disk.Check(dir, need)
-}
-
 // measureStatic adds the static volumes of the job to its report.
 func (t *task) measureStatic(ctx context.Context, result *job.Report) {
 	result.Unusable = map[string]string{}

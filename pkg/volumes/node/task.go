@@ -21,7 +21,6 @@ type task struct {
 	stores   *repository.Stores // nil on an agent
 	progress func(done, total int64)
 	inboxes  *job.Inboxes
-	purged   []string // claims whose data in the trash has made room
 }
 
 func (t *task) storage() volumedir.Storage { return volumedir.At(t.Paths.LocalStorage) }
@@ -92,7 +91,6 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		err = t.inspect(ctx, at, result)
 	case job.Stage:
 		err = t.sparingTrash(ctx, at, func(ctx context.Context) error { return t.stage(ctx, at, result) })
-		result.Purged = t.purged
 	case job.Import:
 		err = t.receive(ctx, at)
 	case job.Digest:

@@ -134,7 +134,7 @@ type Job struct {
 	OnlyRestic bool `json:"onlyRestic,omitempty"`
 	// Origin describes the data that the job moves to the trash.
 	Origin volumedir.Origin `json:"origin,omitzero"`
-	// Room is what a stage may delete.
+	// Room is what MakeStandbyRoom must free.
 	Room Room `json:"room,omitzero"`
 	// Claim limits a listing of the trash.
 	Claim string `json:"claim,omitempty"`
@@ -187,8 +187,6 @@ type Report struct {
 	Digest *Sums `json:"digest,omitempty"`
 	// ChangedLink is a staged link whose target an old restic may have changed.
 	ChangedLink string `json:"changedLink,omitempty"`
-	// Purged are the claims whose data in the trash was deleted to make room.
-	Purged []string `json:"purged,omitempty"`
 
 	Started time.Time        `json:"started,omitzero"`
 	Copies  []Copied         `json:"copies,omitempty"` // of a backup, one for each target

@@ -58,10 +58,7 @@ type Disk struct {
 	Reserve int64 `json:"reserve"`
 }
 
-// Room allows a stage to delete entries of the trash. Without it, a stage deletes none.
+// Room is the space that a new standby copy needs.
 type Room struct {
-	// IDs are the entries that the command has named to its user, the oldest first.
-	IDs []string `json:"ids,omitempty"`
-	// Bytes is what all stages of that command need on the node. They can run at the same time.
 	Bytes int64 `json:"bytes,omitempty"`
 }

@@ -1,9 +1,5 @@
 package operation
 
-import (
-	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
-)
-
 // NextMove is a move that was planned with a recovery, and begins when that has succeeded.
 type NextMove struct {
 	Claim  string `json:"claim"`
@@ -11,6 +7,4 @@ type NextMove struct {
 	Target string `json:"target"`
 	// Needed is set if a pod cannot run without the move, because its other claims are on the target.
 	Needed bool `json:"needed,omitempty"`
-	// Room is what the target may delete in its trash.
-	Room job.Room `json:"room,omitzero"`
 }

@@ -75,8 +75,6 @@ type Transfer struct {
 	Undated struct {
 		Entries map[string][]string `json:"entries,omitempty"`
 	} `json:"undated,omitzero"`
-	// Room is what the target may delete in its trash.
-	Room job.Room `json:"room,omitzero"`
 	// Then are the moves that follow a success, and Follows is set in such a move.
 	Then    []NextMove `json:"then,omitempty"`
 	Follows bool       `json:"follows,omitempty"`
