@@ -61,7 +61,7 @@ func (c *Cluster) FindMissing(ctx context.Context, wanted func(repository.Record
 				now.Location.Server = a.Value
 			}
 			now.Lost = false
-			now.Problem = now.Damage()
+			now.SetFound()
 			now.Checks.Failed = time.Time{}
 			now.Checks.Error = ""
 		})

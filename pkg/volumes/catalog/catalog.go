@@ -34,9 +34,9 @@ type content struct {
 
 // contentOf returns the catalog for a record, without the password and the state of running jobs.
 func contentOf(r repository.Record, s secrets) content {
-	return content{Secrets: s.version(), Record: repository.Record{
-		Name: r.Name, Volume: r.Volume, Claim: r.Claim, Shape: r.Shape, Epoch: r.Epoch, Created: true, Backups: r.Backups, Problem: r.Damage(),
-	}}
+	listed := repository.Record{Name: r.Name, Volume: r.Volume, Claim: r.Claim, Shape: r.Shape, Epoch: r.Epoch, Created: true, Backups: r.Backups}
+	listed.SetDamage(r.Damage())
+	return content{Secrets: s.version(), Record: listed}
 }
 
 func (c content) encode() []byte {

@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -52,7 +51,9 @@ func (e Entry) mergeInto(r *repository.Record) {
 		e.recallInto(r)
 		r.Created = true
 		r.Shape = e.Record.Shape
-		r.Problem = cmp.Or(r.Problem, e.Record.Problem)
+		if r.Problem == "" {
+			r.Fault, r.Problem = e.Record.Fault, e.Record.Problem
+		}
 	}
 }
 

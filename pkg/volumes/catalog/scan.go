@@ -124,6 +124,7 @@ func (c *Catalogs) regain(ctx context.Context, cluster *volumes.Cluster, r *repo
 	}
 	r.Location = at
 	return r.Backups, c.records.Change(ctx, *r, func(now *repository.Record) {
-		now.Location, now.Lost, now.Problem, now.Checks = at, false, now.Damage(), repository.Checks{}
+		now.Location, now.Lost, now.Checks = at, false, repository.Checks{}
+		now.SetFound()
 	})
 }

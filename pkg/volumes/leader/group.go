@@ -217,7 +217,7 @@ func (c *controller) recordCopy(ctx context.Context, r repository.Record, result
 	return c.revoke(ctx, r, copyErr, func(now *repository.Record) {
 		now.Created, now.Location, now.Shape = now.Created || result.Created, r.Location, r.Shape
 		if result.Missing {
-			now.Problem = repository.ErrMissing.Error()
+			now.SetMissing()
 		}
 		if restic.ValidID(result.FirstPass) {
 			now.Forgotten = append(now.Forgotten, result.FirstPass)

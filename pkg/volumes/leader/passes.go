@@ -62,7 +62,7 @@ func (m *mover) stage(ctx context.Context, r repository.Record, j job.Job, activ
 	}
 	return m.c.revoke(ctx, r, err, func(now *repository.Record) {
 		if err == nil && now.Missing() {
-			now.Problem = ""
+			now.SetFound()
 		}
 	})
 }

@@ -242,6 +242,6 @@ func (c *controller) findAgain(ctx context.Context, r *repository.Record) error 
 			return nil
 		}
 	}
-	r.Problem = ""
-	return c.Repositories.Change(ctx, *r, func(now *repository.Record) { now.Problem = "" })
+	r.SetFound()
+	return c.Repositories.Change(ctx, *r, (*repository.Record).SetFound)
 }

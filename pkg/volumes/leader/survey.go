@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -29,7 +28,7 @@ func (c *controller) survey(ctx context.Context, r *repository.Record, s job.Sur
 	}
 	return answer.Surveyed, c.Repositories.Change(ctx, *r, func(now *repository.Record) {
 		if answer.Surveyed.Missing && now.Created {
-			now.Problem = cmp.Or(now.Problem, repository.ErrMissing.Error())
+			now.SetMissing()
 		}
 		through := r.Location
 		*r = *now

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/containerd/log"
@@ -70,12 +69,13 @@ func (c *controller) checkLocked(ctx context.Context, r *repository.Record, read
 	if result.Damaged { // A disk that goes away during a check looks like lost files.
 		found, err := c.survey(ctx, r, job.Survey{})
 		if err == nil && found.Missing {
+			result.Missing = true
 			failed = job.Failf("%w", repository.ErrMissing)
 		}
 	}
 	if err := c.Repositories.Change(ctx, *r, func(now *repository.Record) {
 		recordCheck(now, result, failed, time.Now())
-		r.Problem = now.Problem
+		r.Fault, r.Problem = now.Fault, now.Problem
 	}); err != nil {
 		return err
 	}
@@ -91,17 +91,18 @@ func recordCheck(r *repository.Record, result job.Report, failed error, now time
 	if failed == nil {
 		read := *cmp.Or(result.Read, &repository.Part{}) // a sample proves only the structure
 		r.Checks.Passed(read, now)
-		if r.Problem = r.Damage(); read == repository.AllData {
-			r.Problem = ""
+		r.SetFound()
+		if read == repository.AllData {
+			r.SetDamage("")
 		}
 		return
 	}
 	r.Checks.Failed, r.Checks.Error = now, failed.Error()
-	damaged := result.Damaged && !errors.As(failed, new(storageError))
 	switch {
-	case damaged && strings.Contains(failed.Error(), repository.ErrMissing.Error()):
-		r.Problem = cmp.Or(r.Problem, repository.ErrMissing.Error()) // it still has its damage when it is back
-	case damaged:
-		r.Problem = failed.Error()
+	case errors.As(failed, new(storageError)):
+	case result.Missing:
+		r.SetMissing()
+	case result.Damaged:
+		r.SetDamage(failed.Error())
 	}
 }

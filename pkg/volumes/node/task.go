@@ -219,7 +219,8 @@ func (t *task) maintain(ctx context.Context, at job.Target, result *job.Report) 
 	}
 	repo, _, err := t.open(ctx, at)
 	if err != nil {
-		result.Damaged = errors.Is(err, repository.ErrMissing)
+		result.Missing = errors.Is(err, repository.ErrMissing)
+		result.Damaged = result.Missing
 		return err
 	}
 	if t.Kind == job.Check {

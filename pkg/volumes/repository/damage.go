@@ -50,14 +50,41 @@ func ToVerify(all map[string]Record, sets []string) (list []Record) {
 	return list
 }
 
-// Missing reports whether the problem of a repository is that its storage did not have it.
-func (r Record) Missing() bool { return strings.Contains(r.Problem, ErrMissing.Error()) }
+// Fault is the kind of a repository's problem.
+type Fault string
 
-// Damage returns the problem of a repository if that is wrong or missing data in it, else "". Earlier
-// versions also stored errors that were no damage.
+// The faults.
+const (
+	FaultMissing Fault = "missing" // its storage did not have it
+	FaultDamaged Fault = "damaged" // a check has found wrong or missing data in it
+)
+
+// Missing reports whether the problem of a repository is that its storage did not have it.
+func (r Record) Missing() bool { return r.fault() == FaultMissing }
+
+// Damage returns the problem of a repository if that is wrong or missing data in it, else "".
 func (r Record) Damage() string {
-	if r.Missing() || !ShowsDamage(r.Problem) {
+	if r.fault() != FaultDamaged {
 		return ""
 	}
 	return r.Problem
+}
+
+// SetMissing records that the storage does not have the repository. Its damage stays, because it still has that
+// when it is back.
+func (r *Record) SetMissing() {
+	if r.Damage() == "" {
+		r.Fault, r.Problem = FaultMissing, ErrMissing.Error()
+	}
+}
+
+// SetFound ends the problem of a repository that its storage has again, unless it is damaged.
+func (r *Record) SetFound() { r.SetDamage(r.Damage()) }
+
+// SetDamage replaces the problem of a repository with damage, or ends it for "".
+func (r *Record) SetDamage(problem string) {
+	r.Fault, r.Problem = "", problem
+	if problem != "" {
+		r.Fault = FaultDamaged
+	}
 }

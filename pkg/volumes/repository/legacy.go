@@ -9,7 +9,25 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/descent"
 )
 
-// This file adapts the records of formats 1 to 6, whose backups have no stamps. It rewrites none of them.
+// This file adapts the records of formats 1 to 6, whose backups have no stamps, and those of formats 1 to 7, whose
+// problems have no Fault. It rewrites none of them.
+
+// storedAsMissing is in each problem of a missing repository that has no Fault.
+const storedAsMissing = "the repository is missing"
+
+// fault returns the kind of the problem. It is "" for an error that an earlier version has stored, although that was
+// no damage.
+func (r Record) fault() Fault {
+	switch {
+	case r.Fault != "":
+		return r.Fault
+	case strings.Contains(r.Problem, storedAsMissing):
+		return FaultMissing
+	case ShowsDamage(r.Problem):
+		return FaultDamaged
+	}
+	return ""
+}
 
 // marksDir has a file for each mark that format 6 has set in a repository from before a restore. The name is the ID
 // of the backup, followed by the kind of the mark.

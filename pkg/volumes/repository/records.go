@@ -90,7 +90,9 @@ type Record struct {
 	// Untidy is set while it may contain data that belongs to none of the backups.
 	Untidy bool `json:"untidy,omitempty"`
 	// Problem is set if it was found damaged or missing. Then new backups go to another repository.
+	// Fault is its kind. Change both with SetMissing, SetFound and SetDamage.
 	Problem string `json:"problem,omitempty"`
+	Fault   Fault  `json:"fault,omitempty"`
 	Grant   *Grant `json:"grant,omitempty"`
 	// Inventory describes the files when they were last known to be complete.
 	Inventory string `json:"inventory,omitempty"`

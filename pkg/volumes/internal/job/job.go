@@ -175,8 +175,10 @@ type Report struct {
 	Error string `json:"error,omitempty"`
 	// Lost is set if the machine does not know the job, or ended it because kelp stops.
 	Lost bool `json:"lost,omitempty"`
-	// Damaged is set if a check has failed because of the repository itself.
+	// Damaged is set if a check has failed because of the repository itself, and Missing also if that is not in its
+	// storage.
 	Damaged bool `json:"damaged,omitempty"`
+	Missing bool `json:"missing,omitempty"`
 	// Read is that of the job.
 	Read     *repository.Part `json:"read,omitempty"`
 	Surveyed Surveyed         `json:"surveyed,omitzero"`
