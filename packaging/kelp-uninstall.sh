@@ -1,7 +1,7 @@
 #!/bin/sh
 # Uninstalls kelp: deletes its pods, their volumes and the trash, the datastore, the snapshots in the
 # data directory, the settings, the service and the binary. Keeps other snapshots, and files of other
-# software. On a terminal, it asks first.
+# software. On a terminal, it asks first. Without a terminal, it deletes data of volumes only with --yes.
 #
 #	--yes, -y                  do not ask
 #	KELP_UNINSTALL_FORCE=true  uninstall a server even if etcd loses its majority
@@ -58,16 +58,21 @@ announce() {
 	what=$1
 	shift
 	for path; do
-		[ ! -e "$path" ] || is_kept "$path" || say "will delete $what $path"
+		if [ -e "$path" ] && ! is_kept "$path"; then
+			say "will delete $what $path"
+			announced=yes
+		fi
 	done
 }
 
 # confirm names the data that cannot be created again, and asks on a terminal.
 confirm() {
+	announced=no
 	announce "the volume" "$data"/storage/pvc-*_*_*
 	announce "the data of an unfinished move or restore in" "$data"/storage/.staging-*
 	is_kept "$data/storage/.trash" || announce "the volume in the trash" "$data"/storage/.trash/*
 	announce "the standby copy" "$data"/storage/.standby/receive/*
+	deletes_volumes=$announced
 	announce "the manifests in" "$data/server/manifests"
 	announce "the imported images in" "$data/server/images"
 	is_kept "$data/images" || announce "the image archive" "$data"/images/*.tar "$data"/images/*.tar.* "$data"/images/*.tgz
@@ -77,7 +82,12 @@ confirm() {
 		[ ! -f "$file" ] || is_kept "${file%/*}" || say "will delete the snapshot $file"
 	done
 	[ ! -f "$data/server/token" ] || say "will delete the datastore and $data/server/token, which a restore of any snapshot needs"
-	[ $ask = yes ] && [ -t 0 ] && [ -t 2 ] || return 0
+	[ $ask = yes ] || return 0
+	if [ ! -t 0 ] || [ ! -t 2 ]; then
+		[ $deletes_volumes = yes ] || return 0
+		say "the deletion of volumes needs a confirmation, and there is no terminal: pass --yes; nothing was changed"
+		exit 1
+	fi
 	printf 'Uninstall kelp and delete its data? [y/N] ' >&2
 	read -r answer || answer=
 	case $answer in

@@ -91,7 +91,7 @@ var dataFiles = []string{
 
 func TestUninstallNamesAndDeletesAllData(t *testing.T) {
 	m := newMachine(t, dataFiles...)
-	out := m.run("kelp-uninstall.sh", "find_kept; confirm; wipe_data")
+	out := m.run("kelp-uninstall.sh", "ask=no; find_kept; confirm; wipe_data")
 	before, _, _ := strings.Cut(out, "kept ")
 	for _, want := range []string{volume, ".staging-pvc-0123.id", ".trash/entry", "a.snapshot", "server/manifests", "server/images", "web.tar", "web.tgz"} {
 		if !strings.Contains(before, want) {
@@ -99,6 +99,27 @@ func TestUninstallNamesAndDeletesAllData(t *testing.T) {
 		}
 	}
 	m.wantFiles("data/storage/notes")
+}
+
+func TestUninstallWithoutTerminalNeedsYesForDataOfVolumes(t *testing.T) {
+	for file, isRefused := range map[string]bool{
+		"data/storage/" + volume + "/rows":                true,
+		"data/storage/.trash/entry/data/rows":             true,
+		"data/storage/.staging-pvc-0123.id/old/data/rows": true,
+		"data/storage/.standby/receive/pair/pair.json":    true,
+		"data/server/manifests/web.yaml":                  false,
+	} {
+		t.Run(file, func(t *testing.T) {
+			m := newMachine(t, file)
+			out, err := m.command("kelp-uninstall.sh", "find_kept; confirm; wipe_data").CombinedOutput()
+			if (err != nil) != isRefused || strings.Contains(string(out), "pass --yes") != isRefused {
+				t.Errorf("%v: %s", err, out)
+			}
+			if isRefused {
+				m.wantFiles(file)
+			}
+		})
+	}
 }
 
 func TestUninstallKeepsSnapshotsIfItCannotReadTheSettings(t *testing.T) {

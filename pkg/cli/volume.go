@@ -170,6 +170,7 @@ Examples:
 and copies of a volume that is out of reach, stay unless you name their claim or their ID.
 The backups of a deleted claim whose data is purged then expire with their snapshots, even if
 the claim was created again. Exits with status 1 if a node does not respond.
+Without a terminal, the command needs a claim, an ID or --yes.
 
 Examples:
   # Empty the trash on all nodes

@@ -8,8 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/urfave/cli/v2"
 	human "k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -112,6 +114,9 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 		v.printf("The trash is empty.")
 		return nil
 	}
+	if err := checkMayPurge(v.cli); err != nil {
+		return err
+	}
 	var table strings.Builder
 	if err := deletedListing.print(&table, "table", trash.Entries); err != nil {
 		return err
@@ -127,6 +132,15 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 		v.printf("Deleted %s of %s on node %s.", d.ID, orDash(d.Claim), d.Node)
 	}
 	return unknown
+}
+
+// checkMayPurge returns an error if a purge would delete data that nobody has named or confirmed.
+func checkMayPurge(c *cli.Context) error {
+	if c.NArg() > 0 || c.IsSet("id") || c.Bool("yes") || asks(c) {
+		return nil
+	}
+	return hint.New("a purge without a claim needs a confirmation, and there is no terminal",
+		"kelp volume list --deleted shows what it would delete; name a claim or an --id, or pass --yes")
 }
 
 // spareLastCopies removes the entries that may have writes that no other copy has from what a purge deletes, unless

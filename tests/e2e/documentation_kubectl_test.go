@@ -58,7 +58,7 @@ func (p *pagesTest) volumes(t *testing.T) {
 	one.MustKubectl(t, "delete", "deployment/notes", "pvc/notes")
 	one.AwaitOutput(t, "kelp volume list --deleted notes -o name | wc -l", "1")
 	one.RunBlock(t, "data.md", "volumes-undelete", nil)
-	one.RunBlock(t, "data.md", "volumes-purge", nil)
+	one.RunBlock(t, "data.md", "volumes-purge", scenario.Placeholders{"purge", "purge --yes"})
 	one.MustShell(t, "kelp kubectl apply -f /root/notes.yaml && kelp kubectl rollout status deployment/notes")
 	one.RunBlock(t, "applications.md", "volumes-backup", nil)
 	one.MustShell(t, "kelp kubectl exec deployment/notes -- sh -c 'echo changed >/data/index.html'")

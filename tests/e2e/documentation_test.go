@@ -231,8 +231,8 @@ openssl req -x509 -newkey rsa:2048 -nodes -days 900 -keyout client-ca.key -out c
 }
 
 func (p *pagesTest) removed(t *testing.T) {
-	p.one.RunBlock(t, "start.md", "quick-uninstall", nil)
-	p.two.MustShell(t, "kelp-uninstall.sh")
+	p.one.RunBlock(t, "start.md", "quick-uninstall", scenario.Placeholders{"kelp-uninstall.sh", "kelp-uninstall.sh --yes"})
+	p.two.MustShell(t, "kelp-uninstall.sh --yes")
 	for _, s := range []*scenario.Server{p.one, p.two} {
 		s.MustShell(t, "test ! -e "+hosts.KelpPath+"; test ! -e /var/lib/kelp/server")
 	}

@@ -101,7 +101,7 @@ kelp snapshot save --name=last`
 
 const someVolume = "pvc-01234567-89ab-cdef-0123-456789abcdef_shop_db"
 
-// checkUninstallKeepsFilesOfUser declines the uninstallation on a terminal, and runs it without one.
+// checkUninstallKeepsFilesOfUser declines the uninstallation on a terminal. Without one, it needs --yes.
 func checkUninstallKeepsFilesOfUser(t *testing.T, s *scenario.Server) {
 	s.MustShell(t, filesOfUser)
 	asked := s.MustShell(t, "echo n | script --quiet --command kelp-uninstall.sh /dev/null; systemctl is-active kelp")
@@ -110,7 +110,8 @@ func checkUninstallKeepsFilesOfUser(t *testing.T, s *scenario.Server) {
 			t.Errorf("on a terminal, want %q in\n%s", want, asked)
 		}
 	}
-	s.MustShell(t, "kelp-uninstall.sh")
+	expectIn(t, s.MustShell(t, "if kelp-uninstall.sh 2>&1; then exit 1; fi; systemctl is-active kelp"), "pass --yes")
+	s.MustShell(t, "kelp-uninstall.sh --yes")
 	if got, want := s.MustShell(t, "cd "+scenario.DataDir+" && find . -type f | sort"), "./bin/restic\n./server/my backups/old.snapshot\n./storage/notes"; got != want {
 		t.Errorf("the data directory has the files\n%s\nwant\n%s", got, want)
 	}

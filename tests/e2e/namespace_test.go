@@ -123,7 +123,7 @@ func (s *namespaceTest) conflicts(t *testing.T) {
 func (s *namespaceTest) lostData(t *testing.T) {
 	s.MustShell(t, inShop+"delete statefulset/db pvc/data-db-0 --ignore-not-found")
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp volume list --deleted | grep -c data-db-0", "1")
-	s.MustShell(t, "kelp volume purge; "+inShop+"create quota none --hard=persistentvolumeclaims=0")
+	s.MustShell(t, "kelp volume purge --yes; "+inShop+"create quota none --hard=persistentvolumeclaims=0")
 	s.AwaitOutput(t, inShop+"get quota none -o jsonpath={.status.used.persistentvolumeclaims}", "2")
 	s.restore(t, "", 1, "failed +persistentvolumeclaim/data-db-0: .*exceeded quota", "failed +statefulset.apps/db: it could create an empty volume")
 	s.MustShell(t, inShop+"delete quota none")

@@ -274,7 +274,8 @@ func (c *volumeCluster) trashMakesRoom(t *testing.T) {
 	s.AwaitOutput(t, "kelp kubectl -n shop get pvc third -o jsonpath={.status.phase}", "Bound")
 	s.MustKubectl(t, "-n", "shop", "delete", "pvc", "third")
 	s.AwaitOutput(t, "kelp volume list --deleted | grep -o 'shop/\\(newer\\|third\\)'", "shop/third")
-	s.MustShell(t, "kelp volume purge")
+	expectIn(t, s.MustShell(t, "if kelp volume purge 2>&1; then exit 1; fi"), "pass --yes")
+	s.MustShell(t, "kelp volume purge --yes")
 	s.AwaitOutput(t, "kelp volume list --deleted -o name; ls -A "+storage+"/.trash", "")
 }
 
