@@ -2,6 +2,7 @@ package apis
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -40,8 +41,18 @@ const (
 	AddonApplied  AddonState = "Applied"
 	AddonFailed   AddonState = "Failed"
 	AddonSkipped  AddonState = "Skipped"
-	AddonOrphaned AddonState = "Orphaned" // the file is missing, but was not deleted; its objects are kept
+	AddonOrphaned AddonState = "Orphaned" // no file contains its objects, but kelp keeps them
 )
+
+// KeptDataSuffix follows the name of a file's Addon in the name of a second Addon. That is orphaned, and lists the
+// objects that have left the file, but whose deletion would delete the data of a claim.
+const KeptDataSuffix = ".orphaned"
+
+// KeepsData reports whether the Addon with a name and a server is such a second Addon.
+func KeepsData(name, server string) bool {
+	_, rest, _ := strings.Cut(name, ".")
+	return server != "" && rest == server+KeptDataSuffix
+}
 
 // AddonObject refers to an object of a manifest.
 type AddonObject struct {

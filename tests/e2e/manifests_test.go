@@ -41,6 +41,52 @@ func TestManifestsConverge(t *testing.T) {
 	s.AwaitValue(t, scenario.Soon, "after", "")
 }
 
+const manifestWithData = `
+apiVersion: v1
+kind: Namespace
+metadata: {name: with-data}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db, namespace: with-data}
+spec:
+  selector: {matchLabels: {app: db}}
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}
+  volumeClaimTemplates:
+  - metadata: {name: data}
+    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers: [{name: web, image: "` + scenario.WebImage + `", volumeMounts: [{name: data, mountPath: /data}]}]
+---
+`
+
+// The claim is in no file, but would be deleted with its namespace, and with its StatefulSet.
+func TestManifestsKeepBoundClaims(t *testing.T) {
+	s := scenario.SharedServer(t)
+	file, addon := scenario.ManifestsDir+"/with-data.yaml", "with-data."+s.Name+".orphaned"
+	const claim = "kelp kubectl -n with-data get pvc data-db-0 -o jsonpath={.status.phase}{.metadata.deletionTimestamp}"
+	s.MustWriteFile(t, file, manifestWithData+scenario.ConfigMap("beside-data", "a"))
+	s.AwaitOutputWithin(t, scenario.PodUp, claim, "Bound")
+	s.MustShell(t, "mv "+file+" "+file+".bak")
+	s.AwaitValue(t, scenario.Soon, "beside-data", "")
+	s.AwaitOutput(t, "kelp kubectl -n kube-system get addon "+addon+" -o 'jsonpath={.status.state} {.status.objects[*].kind}'", "Orphaned Namespace StatefulSet")
+
+	s.MustShell(t, "mv "+file+".bak "+file)
+	s.AwaitOutput(t, "kelp kubectl -n kube-system get addon "+addon+" --ignore-not-found", "")
+	s.AwaitOutput(t, claim, "Bound")
+
+	s.MustShell(t, "rm "+file)
+	s.AwaitValue(t, scenario.Soon, "beside-data", "")
+	s.AwaitOutput(t, "kelp kubectl -n kube-system get addon with-data."+s.Name+" --ignore-not-found", "")
+	s.AwaitDiagnosis(t, scenario.Soon, "warning", "with-data.yaml", "orphaned").Follow(t, "kelp addon delete")
+	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl get namespace with-data --ignore-not-found", "")
+	s.AwaitOutput(t, "kelp volume list --deleted with-data/data-db-0 -o name | wc -l", "1")
+	s.MustShell(t, "kelp volume purge with-data/data-db-0")
+}
+
 // Files that are deleted or changed while kelp is stopped take effect at the next start. Files in a
 // directory that is not mounted do not count as deleted. A file can contain custom resources and
 // their definition.

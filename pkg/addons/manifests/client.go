@@ -65,6 +65,9 @@ type cluster interface {
 	// delete deletes an object of an Addon, if it exists. The error is errForeign if it is another
 	// object with that name.
 	delete(ctx context.Context, r Ref, of Addon) error
+	// holders returns the objects whose deletion would delete a bound claim or its volume, without their
+	// API versions.
+	holders(ctx context.Context) (map[Ref]bool, error)
 	// addons returns the Addons of all servers by name. Recent changes of other servers can be
 	// missing. The error is NotFound if the CustomResourceDefinition does not exist.
 	addons(ctx context.Context) (map[string]Addon, error)

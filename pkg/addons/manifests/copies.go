@@ -18,6 +18,18 @@ import (
 // patchedHeader starts the copy of a packaged manifest that has a patch.
 const patchedHeader = "# With the patch in the "
 
+// copiesIn returns the value of record.Copies for a directory.
+func copiesIn(dir string) map[string]int64 {
+	copies := map[string]int64{}
+	entries, _ := fs.ReadDir(manifests.FS, ".") // they are in the binary
+	for _, e := range entries {
+		if info, err := os.Lstat(filepath.Join(dir, e.Name())); err == nil {
+			copies[e.Name()] = info.ModTime().UnixNano()
+		}
+	}
+	return copies
+}
+
 // keepFileOfUser renames a file that has only the name of a packaged manifest, before kelp writes or
 // removes its copy. A copy has the first line of the manifest.
 func keepFileOfUser(dir, name string) error {

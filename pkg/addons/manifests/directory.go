@@ -31,6 +31,8 @@ type record struct {
 	Epoch string `json:"epoch,omitempty"`
 	// Files contains the mount point of each file. Both are relative to the directory.
 	Files map[string]string `json:"files"`
+	// Copies contains the time of modification of each copy of a packaged manifest, in nanoseconds.
+	Copies map[string]int64 `json:"copies,omitempty"`
 }
 
 // directory is the manifests directory of this server.
@@ -39,6 +41,7 @@ type directory struct {
 	hashes *hashes
 	record record
 	mounts map[string]string // mount points by subdirectory, as of the last read
+	copies map[string]int64  // see record.Copies, as of the last read
 }
 
 func (d *directory) read() ([]File, error) {
@@ -46,8 +49,27 @@ func (d *directory) read() ([]File, error) {
 		return nil, err
 	}
 	files, mounts, err := scan(d.paths.Manifests, d.hashes)
+	if err != nil {
+		return nil, err
+	}
+	files = slices.DeleteFunc(files, func(f File) bool { return isPackaged(f.Path) })
 	d.mounts = mounts
-	return slices.DeleteFunc(files, func(f File) bool { return isPackaged(f.Path) }), err
+	d.copies = copiesIn(d.paths.Manifests)
+	if d.wasEmptied(files) {
+		d.record.Files = nil
+	}
+	return files, nil
+}
+
+// wasEmptied reports whether the copies of the packaged manifests have vanished together with all recorded files.
+// The leader may have written new copies since.
+func (d *directory) wasEmptied(files []File) bool {
+	for name, modified := range d.record.Copies {
+		if now, exists := d.copies[name]; exists && now == modified {
+			return false
+		}
+	}
+	return len(d.record.Copies) > 0 && !slices.ContainsFunc(files, func(f File) bool { return d.applied(f.Path) })
 }
 
 func (d *directory) reread() ([]File, error) {
@@ -57,7 +79,8 @@ func (d *directory) reread() ([]File, error) {
 		return nil, err
 	}
 	sameDirectory := now.record.Directory == d.record.Directory && now.record.Epoch == d.record.Epoch
-	if !sameDirectory || !maps.Equal(now.mounts, d.mounts) {
+	isForgotten := len(now.record.Files) < len(d.record.Files)
+	if !sameDirectory || isForgotten || !maps.Equal(now.mounts, d.mounts) {
 		return nil, errChanged
 	}
 	return files, nil
@@ -89,6 +112,7 @@ func (d *directory) load() error {
 	}
 	if last.Directory == here.Directory && last.Epoch == here.Epoch {
 		here.Files = last.Files
+		here.Copies = last.Copies
 	}
 	d.record = here
 	return nil
@@ -110,6 +134,7 @@ func (d *directory) mountOf(file string) string {
 
 func (d *directory) setApplied(files []string) error {
 	next := d.record
+	next.Copies = d.copies
 	next.Files = map[string]string{}
 	for file, mount := range d.record.Files {
 		if mount != d.mountOf(file) {

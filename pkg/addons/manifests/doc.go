@@ -11,7 +11,11 @@
 // Each server applies the files in its own directory. A missing file counts as deleted only if the
 // record of the directory lists it, so that a new machine, a new disk or a restored cluster does
 // not delete objects. Objects that another Addon lists are never deleted. Just before a deletion,
-// the directory and the object are read again.
+// the directory and the object are read again. A directory that has lost all files at once, also
+// the copies of packaged manifests, counts as new.
+//
+// No pass deletes a bound claim, or an object that would take one with it. Such objects move to a
+// second, orphaned Addon of their file, until a file contains them again or a person deletes them.
 //
 // A document that is too large for the daemon is parsed item by item, or else in a child process.
 //

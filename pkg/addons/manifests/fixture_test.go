@@ -28,6 +28,8 @@ type fakeCluster struct {
 	errors   map[string]error  // errors of apply and delete, by reference
 	edits    map[string]*edit  // by reference
 	err      error             // error of all methods for Addons
+	holding  []Ref             // result of holders
+	unknown  error             // error of holders
 	largest  int               // maximum number of objects in an Addon, if it is not 0
 	crash    bool              // reportAddon fails
 }
@@ -92,6 +94,10 @@ func (c *fakeCluster) delete(_ context.Context, r Ref, _ Addon) error {
 	c.requests = append(c.requests, "-"+r.Kind)
 	delete(c.objects, r.String())
 	return nil
+}
+
+func (c *fakeCluster) holders(context.Context) (map[Ref]bool, error) {
+	return objectsOf(c.holding), c.unknown
 }
 
 func (c *fakeCluster) addons(context.Context) (map[string]Addon, error) {

@@ -131,7 +131,8 @@ func (p *packaged) read() ([]File, error) {
 			files[i] = patched(f, changes)
 		}
 	}
-	if err == nil && !p.written {
+	// Only the copies can show that the directory is emptied once more.
+	if err == nil && (!p.written || len(copiesIn(p.cfg.Paths().Manifests)) == 0) {
 		err = writePackaged(p.cfg.Paths().Manifests, files)
 		p.written = err == nil
 	}

@@ -16,7 +16,7 @@ import (
 
 // prune deletes the objects of an Addon that are not in keep and that no other Addon lists. The
 // Addons in ignore do not count: this one and those that are deleted together with it. It returns the
-// deleted objects and those that remain in the Addon.
+// deleted objects and those that remain in the Addon. A pass deletes no data of claims: see spareData.
 func (r *Reconciler) prune(ctx context.Context, of Addon, keep []Ref, ignore ...string) (pruned, remaining []Ref, err error) {
 	inventory := without(of.Objects, keep)
 	if of.Server == "" && isPackaged(of.File) {
@@ -32,8 +32,11 @@ func (r *Reconciler) prune(ctx context.Context, of Addon, keep []Ref, ignore ...
 	}
 	keep = slices.Clone(keep)
 	objects := map[string][]Ref{}
+	sparesData := r.server != "" // not for packaged objects, or if a user has named the Addon to delete
 	for name, a := range addons {
-		objects[name] = a.Objects
+		if !sparesData || !a.keepsData() {
+			objects[name] = a.Objects
+		}
 	}
 	maps.Copy(objects, r.desired) // also of files whose Addon could not be written
 	for name, refs := range objects {
@@ -45,10 +48,16 @@ func (r *Reconciler) prune(ctx context.Context, of Addon, keep []Ref, ignore ...
 	if len(unused) == 0 {
 		return nil, remaining, nil
 	}
-	if err := r.confirmUnused(unused); err != nil {
-		return nil, append(remaining, unused...), err
+	deletable := unused
+	if sparesData {
+		deletable, err = r.spareData(ctx, of, unused, keep, addons)
 	}
-	pruned, err = r.deleteAll(ctx, unused, of)
+	if err == nil {
+		err = r.confirmUnused(unused)
+	}
+	if err == nil {
+		pruned, err = r.deleteAll(ctx, deletable, of)
+	}
 	if err != nil {
 		return nil, append(remaining, unused...), err
 	}
@@ -65,7 +74,7 @@ func (r *Reconciler) pruneMissing(ctx context.Context) (incomplete bool, err err
 		switch {
 		case r.replaces(a):
 			err = r.cluster.deleteAddon(ctx, name)
-		case a.Server != r.server || r.present[a.File]:
+		case a.Server != r.server || r.present[a.File] || a.keepsData():
 		case r.source.applied(a.File):
 			deleted = append(deleted, name)
 		case r.server != "" && a.State != apis.AddonOrphaned:
@@ -107,7 +116,7 @@ func (r *Reconciler) replaces(a Addon) bool {
 // orphan marks an Addon whose file is missing but was not deleted.
 func (r *Reconciler) orphan(ctx context.Context, a Addon) error {
 	a.State, a.Applied = apis.AddonOrphaned, time.Now()
-	a.Message = fmt.Sprintf("%s does not exist on server %s, but was not deleted there: the manifests directory is new, or the cluster was restored; the objects are kept", a.File, a.Server)
+	a.Message = fmt.Sprintf("%s does not exist on server %s, but was not deleted there: the manifests directory is new or was emptied, or the cluster was restored; the objects are kept", a.File, a.Server)
 	log.G(ctx).WithField("path", a.File).WithField("count", len(a.Objects)).Warn("kept objects of missing manifest")
 	return r.cluster.reportAddon(ctx, a, a.Message)
 }

@@ -84,6 +84,10 @@ func (r *Reconciler) reconcile(ctx context.Context, files []File) (incomplete bo
 			r.desired[t.addon.Name] = objects
 		}
 	}
+	if err := r.updateKept(ctx); err != nil {
+		log.G(ctx).WithError(err).Warn("failed to update addon of objects with data")
+		incomplete = true
+	}
 	for _, t := range tasks {
 		if ctx.Err() != nil {
 			return true, ctx.Err()
@@ -199,7 +203,7 @@ func (r *Reconciler) listObjects(ctx context.Context, t *task) error {
 func (r *Reconciler) updateRecord() error {
 	files := slices.Collect(maps.Keys(r.present))
 	for _, a := range r.known {
-		if a.Server == r.server && !r.present[a.File] && r.source.applied(a.File) {
+		if a.Server == r.server && !r.present[a.File] && r.source.applied(a.File) && !a.keepsData() {
 			files = append(files, a.File)
 		}
 	}

@@ -33,6 +33,8 @@ func TestOrphanedManifests(t *testing.T) {
 	for name, f := range map[string]fault{
 		"new directory": {with(same, addonObject("web.main", "main", "Orphaned"), addonObject("db.main", "main", "Orphaned"), addonObject("app.main", "main", "Applied")), finding.Warning,
 			[]string{`manifests: manifests of server "main" no longer exist, but their objects do`, "the cluster was restored", "copy the files to /var/lib/kelp/server/manifests", "kelp addon delete web.main db.main"}},
+		"objects with data": {with(same, addonObject("db.main.orphaned", "main", "Orphaned")), finding.Warning,
+			[]string{"objects with data are orphaned", "put them back into a manifest", "kelp addon delete db.main.orphaned"}},
 		"a server that left":           {with(same, addonObject("web.two", "two", "Applied")), finding.Warning, []string{`manifests: manifests of server "two"`, "the server left the cluster", "kelp addon delete web.two"}},
 		"name with an escape sequence": {with(same, addonObject("web.two", "two\x1b[2J", "Applied")), finding.Warning, []string{`"two\x1b[2J"`}},
 		"packaged components":          {with(same, addonObject("coredns", "", "Applied")), finding.Good, []string{"manifests: 1 " + applied}},

@@ -13,6 +13,7 @@ var applications = []Claim{
 	},
 	{Name: "TestRepositoryIsAppliedAndPruned", Packages: []string{"pkg/admin/verdict/addons", "pkg/admin/verdict/references"}},
 	{Name: "TestManifestsConverge", Packages: []string{"pkg/addons/manifests", "pkg/internal/watch"}},
+	{Name: "TestManifestsKeepBoundClaims", Packages: []string{"pkg/addons/manifests"}},
 	{Name: "TestManifestsChangeWhileKelpIsStopped", Packages: []string{"pkg/addons/manifests"}},
 	{Name: "TestInvalidManifestDoesNotBlockOthers", Packages: []string{"pkg/addons/manifests"}},
 	{Name: "TestManifestsHaveAddons", Packages: []string{"pkg/addons/manifests"}, Files: []string{"manifests/addons-crd.yaml"}},

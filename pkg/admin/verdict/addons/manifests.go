@@ -56,8 +56,15 @@ func checkDeleting(e evidence.Evidence, o apis.Addon) finding.Finding {
 func checkOrphans(e evidence.Evidence) []finding.Finding {
 	var list []finding.Finding
 	found := orphans(e)
+	for _, o := range e.Cluster.Addons {
+		if apis.KeepsData(o.Name, o.Spec.Server) {
+			list = append(list, describeKept(o))
+			found[o.Spec.Server] = slices.DeleteFunc(found[o.Spec.Server], func(name string) bool { return name == o.Name })
+		}
+	}
+	maps.DeleteFunc(found, func(_ string, names []string) bool { return len(names) == 0 })
 	for _, server := range slices.Sorted(maps.Keys(found)) {
-		cause := "its manifests directory is new, or the cluster was restored"
+		cause := "its manifests directory is new or was emptied, or the cluster was restored"
 		if removed(e, server) {
 			cause = "the server left the cluster"
 		}
@@ -66,6 +73,14 @@ func checkOrphans(e evidence.Evidence) []finding.Finding {
 			suggest.Deleting("to delete all their objects, also namespaces and claims with their data", suggest.Command(append([]string{"kelp", "addon", "delete"}, found[server]...)...))))
 	}
 	return list
+}
+
+// describeKept reports the objects with data that have left a file.
+func describeKept(o apis.Addon) finding.Finding {
+	text := fmt.Sprintf("objects with data are orphaned: they are no longer in the manifest %s on server %q", o.Spec.File, o.Spec.Server)
+	return finding.NewWarning(finding.SubjectManifests, text, o.Status.Message,
+		"to manage the objects again, put them back into a manifest",
+		suggest.Deleting("to delete them, with the data of their claims", suggest.Command("kelp", "addon", "delete", o.Name)))
 }
 
 // orphans returns the names of the Addons whose manifest no longer exists, by server.
