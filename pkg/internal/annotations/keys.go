@@ -65,6 +65,7 @@ var otherKeys = []string{
 	"kelp.io/node-binding",
 	"kelp.io/patched-fields",
 	"kelp.io/placeholder",
+	"kelp.io/predecessors",
 	"kelp.io/prune-checked",
 	"kelp.io/restart",
 	"kelp.io/running-nodes",

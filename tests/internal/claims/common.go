@@ -11,7 +11,7 @@ var coveredByAll = []string{
 	"pkg/internal/fieldowner", "pkg/internal/freeport",
 	"pkg/internal/healthcheck", "pkg/internal/hint", "pkg/internal/kubeclient", "pkg/internal/kubewatch",
 	"pkg/internal/latest", "pkg/internal/memory", "pkg/internal/nodecache", "pkg/internal/nodefacts",
-	"pkg/internal/nodewatch", "pkg/internal/peer", "pkg/internal/poll", "pkg/internal/program",
+	"pkg/internal/nodewatch", "pkg/internal/peer", "pkg/internal/podclaims", "pkg/internal/poll", "pkg/internal/program",
 	"pkg/internal/progress", "pkg/internal/readiness", "pkg/internal/textfile", "pkg/internal/wakeup",
 	"pkg/internal/watchhealth", "pkg/node", "pkg/node/containerd", "pkg/node/kubelet", "pkg/node/payload",
 	"pkg/node/payload/bundle", "pkg/pki", "pkg/pki/format1", "pkg/process", "pkg/process/clock",
