@@ -17,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+	upstream "k8s.io/kubernetes/pkg/kubelet"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/inotify"
@@ -46,6 +47,8 @@ type Kubelet struct {
 	synced atomic.Bool // whether the kubelet has received the node's pods
 
 	guard atomic.Pointer[csiGuard] // while the kubelet runs
+
+	running atomic.Pointer[upstream.Kubelet] // the last one that was created
 
 	upstreams upstreams // of CoreDNS
 	rejection rejection // of the Node

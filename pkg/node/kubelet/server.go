@@ -13,6 +13,7 @@ import (
 	"k8s.io/kubernetes/cmd/kubelet/app"
 	"k8s.io/kubernetes/cmd/kubelet/app/options"
 	"k8s.io/kubernetes/pkg/features"
+	upstream "k8s.io/kubernetes/pkg/kubelet"
 	kubeletconfig "k8s.io/kubernetes/pkg/kubelet/apis/config"
 	kubeletscheme "k8s.io/kubernetes/pkg/kubelet/apis/config/scheme"
 	"sigs.k8s.io/yaml"
@@ -118,7 +119,12 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 			return err
 		}
 	}
-	if err := guardVolumes(ctx, deps.VolumePlugins, checkVolume, server.RootDirectory); err != nil {
+	volumeWriters := &writers{}
+	deps.Options = append(deps.Options, func(created *upstream.Kubelet) {
+		k.running.Store(created)
+		volumeWriters.pods, volumeWriters.runtime = created, deps.RemoteRuntimeService
+	})
+	if err := guardVolumes(ctx, deps.VolumePlugins, newVolumeWaits(checkVolume, volumeWriters, server.RootDirectory)); err != nil {
 		return err
 	}
 	booting, booted := context.WithTimeout(ctx, bootTime)

@@ -3,6 +3,7 @@ package kubelet
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/moby/sys/mountinfo"
@@ -27,9 +28,8 @@ type VolumeCheck func(ctx context.Context, path string, pv *corev1.PersistentVol
 // volumeGuard is volumeWaits.admit for the plugins, which pass no context.
 type volumeGuard func(*volume.Spec, *corev1.Pod) (ours bool, err error)
 
-// guardVolumes makes the plugins for host paths and local volumes reject what check rejects.
-func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, check VolumeCheck, kubeletRoot string) error {
-	waits := newVolumeWaits(check, kubeletRoot)
+// guardVolumes makes the plugins for host paths and local volumes reject what waits does not admit.
+func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, waits volumeWaits) error {
 	g := func(spec *volume.Spec, pod *corev1.Pod) (bool, error) { return waits.admit(ctx, spec, pod) }
 	for i, p := range plugins {
 		switch p.GetPluginName() {
@@ -123,6 +123,15 @@ func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (vol
 	}
 	owned := sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}
 	return volumeWithoutLease{owned, p.guard, spec}, nil
+}
+
+// NewBlockVolumeMapper returns an error while a predecessor of the pod can write to the device.
+func (p guardedLocalVolumes) NewBlockVolumeMapper(spec *volume.Spec, pod *corev1.Pod) (volume.BlockVolumeMapper, error) {
+	_, err := p.guard(spec, pod)
+	if _, waits := errors.AsType[predecessorRuns](err); waits {
+		return nil, err
+	}
+	return p.localPlugin.NewBlockVolumeMapper(spec, pod)
 }
 
 func isMounted(m volume.Mounter) bool {

@@ -33,7 +33,7 @@ func TestKubeletNeverCreatesDirectoryOfVolume(t *testing.T) {
 	storage := filepath.Join(t.TempDir(), "storage")
 	dir := filepath.Join(storage, "pvc-01234567-89ab-cdef-0123-456789abcdef_shop_data")
 	plugins := slices.Concat(hostpath.ProbeVolumePlugins(volume.VolumeConfig{}), local.ProbeVolumePlugins())
-	if err := guardVolumes(t.Context(), plugins, (volumedir.Guard{Paths: config.Paths{LocalStorage: storage}}).Check, t.TempDir()); err != nil {
+	if err := guardVolumes(t.Context(), plugins, newVolumeWaits(volumedir.Guard{Paths: config.Paths{LocalStorage: storage}}.Check, &writers{}, t.TempDir())); err != nil {
 		t.Fatal(err)
 	}
 	hostPaths, localVolumes := plugins[0], plugins[1]

@@ -22,11 +22,13 @@ import (
 const (
 	// volumeWaitLimit is below the life of an event, which the end of each wait renews.
 	volumeWaitLimit = 30 * time.Minute
+	// predecessorWaitLimit is short, because other pods that have ended cannot unmount the volume meanwhile.
+	predecessorWaitLimit = time.Minute
 	// maxRefusals limits the pods and volumes whose last refusal is remembered.
 	maxRefusals = 1000
 )
 
-// temporaryRefusal is an error of a VolumeCheck that ends when the volume is back at its path.
+// temporaryRefusal is an error of a VolumeCheck that ends by itself, as when the volume is back at its path.
 type temporaryRefusal interface {
 	error
 	// StopsContainers reports whether it also holds for a pod that has the volume mounted.
@@ -38,6 +40,7 @@ type temporaryRefusal interface {
 // attempt waits.
 type volumeWaits struct {
 	check    VolumeCheck
+	writers  *writers
 	podsDir  string
 	refusals *lru.Cache // the last text, by podVolume
 }
@@ -47,22 +50,41 @@ type podVolume struct {
 	dir string
 }
 
-func newVolumeWaits(check VolumeCheck, kubeletRoot string) volumeWaits {
-	return volumeWaits{check: check, podsDir: filepath.Join(kubeletRoot, "pods"), refusals: lru.New(maxRefusals)}
+func newVolumeWaits(check VolumeCheck, w *writers, kubeletRoot string) volumeWaits {
+	return volumeWaits{check: check, writers: w, podsDir: filepath.Join(kubeletRoot, "pods"), refusals: lru.New(maxRefusals)}
 }
 
-// admit is the VolumeCheck for a mount. Without a pod, it never waits.
+// admit is the VolumeCheck for a mount, and also keeps a pod from the volume of its predecessor. Without a
+// pod, it never waits.
 func (w volumeWaits) admit(ctx context.Context, spec *volume.Spec, pod *corev1.Pod) (ours bool, err error) {
 	dir := directoryOf(spec)
-	ours, err = w.check(ctx, dir, spec.PersistentVolume)
 	if pod == nil || pod.Name == "" { // a kubelet that starts knows only the UIDs, and mounts nothing
-		return ours, err
+		return w.check(ctx, dir, spec.PersistentVolume)
 	}
+	try := func() {
+		ours, err = w.check(ctx, dir, spec.PersistentVolume)
+		if err == nil {
+			err = w.writers.acquire(ctx, spec, pod)
+		}
+	}
+	try()
 	key := podVolume{pod.UID, dir}
-	if w.repeats(key, err) && !w.isMounted(spec) { // the kubelet unmounts nothing during a mount of the same volume
-		_ = poll.Until(ctx, volumeWaitLimit, func(context.Context) error { // err has the result
-			ours, err = w.check(ctx, dir, spec.PersistentVolume)
-			if w.repeats(key, err) {
+	// The kubelet neither mounts nor unmounts a local volume for other pods during a mount of it.
+	limit, mustYield := volumeWaitLimit, func() bool { return false }
+	_, hasPredecessor := errors.AsType[predecessorRuns](err)
+	if hasPredecessor {
+		limit = predecessorWaitLimit
+		mustYield = func() bool {
+			return w.writers.isWantedByOther(spec, func(other types.UID) bool {
+				_, isRefused := w.refusals.Get(podVolume{other, dir})
+				return isRefused
+			})
+		}
+	}
+	if w.repeats(key, err) && (hasPredecessor || !w.isMounted(spec)) {
+		_ = poll.Until(ctx, limit, func(context.Context) error { // err has the result
+			try()
+			if w.repeats(key, err) && !mustYield() {
 				return err
 			}
 			return nil
@@ -87,9 +109,14 @@ func (w volumeWaits) repeats(key podVolume, err error) bool {
 
 // isMounted reports whether any pod has a local volume mounted, even if its directory is gone.
 func (w volumeWaits) isMounted(spec *volume.Spec) bool {
-	suffix := "/" + utilstrings.EscapeQualifiedName(localPluginName) + "/" + spec.Name()
+	suffix := localMountSuffix(spec)
 	mounts, err := mountinfo.GetMounts(nil)
 	return err != nil || slices.ContainsFunc(mounts, func(m *mountinfo.Info) bool { return strings.HasSuffix(m.Mountpoint, suffix) })
+}
+
+// localMountSuffix is the end of the path at which the kubelet mounts a local volume for a pod.
+func localMountSuffix(spec *volume.Spec) string {
+	return "/" + utilstrings.EscapeQualifiedName(localPluginName) + "/" + spec.Name()
 }
 
 // volumeWithoutLease checks a mounted volume again for each container. The kubelet's error has the name

@@ -30,7 +30,7 @@ func TestMountWaitsForHeldVolumeInsteadOfBackingOff(t *testing.T) {
 			}
 			refusals--
 			return true, volumedir.Refusal{Cause: errors.New("held")}
-		}, root)
+		}, &writers{}, root)
 		spec := volume.NewSpecFromPersistentVolume(&corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "data"}}, false)
 		if _, err := waits.admit(t.Context(), spec, pod); err == nil {
 			t.Fatal("the first attempt gives the pod no event")
