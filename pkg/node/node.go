@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -65,7 +66,9 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	importer := images.New(cfg)
 	runtimeIn := containerdInputs(host)
 	runtimeIn.ImportPending = importer.Pending
-	n := &Node{
+	var n *Node
+	runtimeIn.ClaimPaths = func(pod types.UID, container string) []string { return n.Kubelet.ClaimPaths(pod, container) }
+	n = &Node{
 		Images:     importer,
 		Peers:      prober,
 		Nodes:      nodes,

@@ -10,8 +10,8 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// A database whose claim is at the parent of the image's VOLUME is a problem. With the right path, its data
-// follows the data directory to another disk, and is still there when the old one is gone.
+// A database keeps its data in a claim at the parent of the image's VOLUME, unless that claim is read-only. Its
+// data follows the data directory to another disk, and is still there when the old one is gone.
 func TestVolumeFollowsDataDirectory(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	s := scenario.OwnServer(t, scenario.SpecNamed("moving"), "")
@@ -21,6 +21,12 @@ func TestVolumeFollowsDataDirectory(t *testing.T) {
 	const data = "/var/lib/postgresql/data"
 
 	s.Apply(t, strings.Replace(db.Manifest(), "mountPath: "+data, "mountPath: "+path.Dir(data), 1))
+	db.Query(t, s, "create table below as select 'in the claim' as text")
+	s.MustKubectl(t, "delete", "pod", "postgres-0")
+	expectIn(t, db.Query(t, s, "select text from below"), "in the claim")
+
+	// A VOLUME that still hides a claim is reported, as in a container that an earlier release has started.
+	s.Apply(t, strings.Replace(db.Manifest(), "mountPath: "+data, "readOnly: true, mountPath: "+path.Dir(data), 1))
 	s.AwaitDiagnosis(t, scenario.VolumesBack, "problem", "default/data-postgres-0 does not reach its volume", data)
 	expectIn(t, s.MustShell(t, "kelp volume list"), data)
 	s.AwaitOutputWithin(t, scenario.VolumesBack, "kelp status -o json | grep -o volume-hidden | sort -u", "volume-hidden")

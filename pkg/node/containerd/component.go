@@ -113,6 +113,7 @@ func (c *Containerd) Run(ctx context.Context, source ImageSource) error {
 	}
 	killHangingShims(ctx, conf)
 	inner = context.WithValue(inner, keepSandboxesKey{}, &c.keepsSandboxes)
+	inner = context.WithValue(inner, imageVolumesKey{}, imageVolumes{socket: c.cfg.Paths().ContainerdSocket, claimPaths: c.in.ClaimPaths})
 	restore := klogVerbosity()
 	srv, err := server.New(c.withClusterImages(inner, source), conf)
 	restore()

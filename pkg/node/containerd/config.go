@@ -8,6 +8,7 @@ import (
 	"github.com/containerd/containerd/v2/version"
 
 	srvconfig "github.com/containerd/containerd/v2/cmd/containerd/server/config"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/images/imageref"
@@ -57,6 +58,8 @@ type Inputs struct {
 	Runtimes []Runtime
 	// ImportPending reports whether an archive on this node may bring or replace an image. It may be nil.
 	ImportPending func(ref string, present bool) bool
+	// ClaimPaths returns the paths at which a container of a pod has writable claims. It may be nil.
+	ClaimPaths func(pod types.UID, container string) []string
 }
 
 // Config returns containerd's configuration without the user's drop-ins.
