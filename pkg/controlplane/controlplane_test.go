@@ -194,6 +194,7 @@ func TestControlPlane(t *testing.T) {
 				doctorFindsWebhook(t, p, cfg, client)
 				specsArePublished(t, p, cfg, client)
 				policiesAreChecked(t, p, client)
+				singleWritersStopFirst(t, p, cfg)
 			} else {
 				rotateSharedKeys(t, p, cfg)
 			}
