@@ -49,7 +49,6 @@ spec:
 
 func TestDoctorComparesContainersWithTheirPods(t *testing.T) {
 	s := scenario.SharedServer(t)
-	scenario.CheckAdvice(t)
 	s.Namespace(t, "compared")
 	s.Apply(t, misdescribed)
 	const web = "pods: Deployment compared/web "
@@ -59,10 +58,8 @@ func TestDoctorComparesContainersWithTheirPods(t *testing.T) {
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "pods: pod compared/covered", "hides the image's file /bin/sleep")
 	s.MustKubectl(t, "-n", "compared", "delete", "pod", "covered", "--wait=false")
 
-	s.AwaitDiagnosis(t, scenario.Soon, "note", web+"would run two pods on claim data").Follow(t, "patch deployment")
 	s.MustKubectl(t, "-n", "compared", "patch", "configmap", "site", "-p", `{"data": {"page": "new"}}`)
 	s.AwaitDiagnosis(t, scenario.Soon, "note", web+"runs with an old version of ConfigMap site", "variables (page)", "(/www/index.html)").Follow(t, "rollout restart")
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl -n compared exec deployment/web -- cat /www/index.html || true", "new")
 	s.AwaitNoFinding(t, "note", web+"runs with an old version")
-	s.AwaitNoFinding(t, "note", web+"would run two pods")
 }

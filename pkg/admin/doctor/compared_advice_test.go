@@ -44,10 +44,6 @@ func TestAdviceAboutAContainerFitsItsWorkload(t *testing.T) {
 		"a StatefulSet that is blocked":  {func(a compared) { a.runOutdatedIn("StatefulSet", "{}"); a.becomeUnready() }, "delete the pod"},
 		"a StatefulSet with OnDelete":    {func(a compared) { a.runOutdatedIn("StatefulSet", onDelete) }, "delete the pod"},
 		"a DaemonSet with OnDelete":      {func(a compared) { a.runOutdatedIn("DaemonSet", onDelete) }, "delete the pod"},
-		"a claim for one pod": {func(a compared) {
-			a.surge()
-			a.e.Cluster.Claims[0].Spec.AccessModes[0] = corev1.ReadWriteOncePod
-		}, "cannot finish an update, because only one pod can use claim data"},
 	} {
 		e := healthy()
 		c.change(addCompared(t, &e, 1, "volumeMounts: [{name: data, mountPath: /data}]"))

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -69,10 +68,6 @@ func (a compared) failProbe(message string) {
 	v.Namespace = "shop"
 	v.InvolvedObject = corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: a.pod(0).Name, FieldPath: "spec.containers{c}"}
 	a.e.Cluster.Events = append(a.e.Cluster.Events, v)
-}
-
-func (a compared) surge() {
-	a.deployment().Spec.Strategy.RollingUpdate = &appsv1.RollingUpdateDeployment{MaxSurge: new(intstr.FromString("25%"))}
 }
 
 func TestContainerIsComparedWithItsPod(t *testing.T) {
@@ -194,18 +189,12 @@ func TestContainerIsComparedWithItsPod(t *testing.T) {
 			a.keepEnding(time.Second, failed)
 			a.sees(podfiles.Container{QuotedLinks: []string{"REDIS_PORT"}})
 		}, cause: exited, note: "enableServiceLinks: false"},
-		"a rolling update of a claim": {container: onClaim, change: compared.surge, note: "would run two pods on claim data"},
-		"a rolling update of a claim for many": {container: onClaim, change: func(a compared) {
-			a.surge()
+		"one replica on a claim": {container: onClaim},
+		"two replicas on a claim for many": {replicas: 2, container: onClaim, change: func(a compared) {
 			a.e.Cluster.Claims[0].Spec.AccessModes[0] = corev1.ReadWriteMany
 		}},
-		"a rolling update that only reads": {container: "volumeMounts: [{name: data, mountPath: /app, readOnly: true}]", change: compared.surge},
-		"a new pod beside the old pod": {replicas: 2, container: onClaim, change: func(a compared) {
-			a.surge()
-			a.deployment().Spec.Replicas = new(int32(1))
-			a.keepEnding(time.Second, failed)
-		}, cause: exited, note: "pod shop/web-1 also uses claim data"},
-		"two replicas on a claim": {replicas: 2, container: onClaim, note: "with another pod of the same image"},
+		"two replicas that only read": {replicas: 2, container: "volumeMounts: [{name: data, mountPath: /app, readOnly: true}]"},
+		"two replicas on a claim":     {replicas: 2, container: onClaim, note: "with another pod of the same image"},
 		"a silent node": {container: onClaim, change: func(a compared) {
 			a.e.PodFiles.Errs = map[string]string{"main": "no answer came in time"}
 		}, note: "were not checked on main"},

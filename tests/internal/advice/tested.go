@@ -30,7 +30,6 @@ var Tested = map[string][]string{
 	"TestDisksFillAndHang":                          {"kelp volume purge"},
 	"TestBackupSetup":                               {"kelp snapshot setup"},
 	"TestNodeLost":                                  {"kelp volume undelete"},
-	"TestDoctorComparesContainersWithTheirPods":     {"kelp kubectl patch deployment"},
 	"TestDoctorReportsRefusals":                     {"kelp kubectl auth"},
 	"TestDoctorReportsWhyDNSFails":                  {"kelp kubectl scale"},
 	"TestDoctorReportsMissingControllerManagerRole": {"systemctl restart"},

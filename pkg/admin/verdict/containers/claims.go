@@ -1,22 +1,15 @@
 package containers
 
 import (
-	"fmt"
 	"path"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/node/podfiles"
 )
-
-const recreatePatch = `{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}`
 
 // use is a directory of a claim to which a container can write.
 type use struct{ claim, dir, container, image string }
@@ -38,34 +31,16 @@ func usesOf(p *corev1.Pod) (list []use) {
 	return list
 }
 
-// compareUsersOfClaims reports a second pod that writes to the files of a pod now, or would at the next update.
-// A claim with ReadWriteMany is meant for that.
-func (x cluster) compareUsersOfClaims(p *corev1.Pod) []difference {
-	uses := slices.DeleteFunc(usesOf(p), func(u use) bool { return x.mayHaveMode(p.Namespace, u.claim, corev1.ReadWriteMany) })
-	if len(uses) == 0 {
-		return nil
-	}
-	d := x.surgingDeployment(p)
-	var list []difference
-	for _, u := range uses {
+// compareUsersOfClaims reports a second pod that writes to the files of a pod. A claim with ReadWriteMany is meant
+// for that.
+func (x cluster) compareUsersOfClaims(p *corev1.Pod) (list []difference) {
+	for _, u := range usesOf(p) {
 		other, sameImage := x.otherWriter(p, u)
-		switch {
-		case other == nil:
-			continue
-		case d != nil && workloads.IDOfPod(other) == workloads.IDOfPod(p):
-			return []difference{describeSurge(d, u.claim, other)}
-		}
-		list = []difference{describeSharing(u.claim, other, sameImage && workloads.OfPod(other).Kind != "Job" && workloads.OfPod(p).Kind != "Job")}
-	}
-	if d == nil {
-		return list
-	}
-	for _, u := range uses {
-		if x.mayHaveMode(p.Namespace, u.claim, corev1.ReadWriteOncePod) {
-			return append(list, describeBlockedSurge(d, u.claim))
+		if other != nil && !x.mayHaveMode(p.Namespace, u.claim, corev1.ReadWriteMany) {
+			list = []difference{describeSharing(u.claim, other, sameImage && workloads.OfPod(other).Kind != "Job" && workloads.OfPod(p).Kind != "Job")}
 		}
 	}
-	return append(list, describeSurge(d, uses[0].claim, nil))
+	return list
 }
 
 // mayHaveMode reports whether a claim has an access mode, or is unknown.
@@ -111,60 +86,6 @@ func (x cluster) otherWriter(p *corev1.Pod, own use) (found *corev1.Pod, sameIma
 		}
 	}
 	return found, sameImage
-}
-
-// surgingDeployment returns the Deployment of a pod if that should have one pod, but starts a new pod before it
-// stops the old pod.
-func (x cluster) surgingDeployment(p *corev1.Pod) *appsv1.Deployment {
-	w := workloads.OfPod(p)
-	d := x.deployments[w.Namespace+"/"+w.Name]
-	if w.Kind != "Deployment" || d == nil {
-		return nil
-	}
-	update := d.Spec.Strategy.RollingUpdate
-	if update == nil || ptr.Deref(d.Spec.Replicas, 1) != 1 {
-		return nil
-	}
-	surge, err := intstr.GetScaledValueFromIntOrPercent(update.MaxSurge, 1, true)
-	if err != nil || surge <= 0 {
-		return nil
-	}
-	return d
-}
-
-// setRecreate puts the patch first. Server-side apply, as by Helm or the manifests directory, keeps the
-// defaults of rollingUpdate, so the API server would reject the manifest.
-func setRecreate(d *appsv1.Deployment) string {
-	return "set strategy: Recreate, first with this command and then in its manifest: " + suggest.Kubectl(d, "patch", "deployment", d.Name, "-p", recreatePatch)
-}
-
-// describeSurge is about the next update if other is nil.
-func describeSurge(d *appsv1.Deployment, claim string, other *corev1.Pod) difference {
-	if other == nil {
-		return difference{
-			topic:    "strategy",
-			headline: "would run two pods on claim " + claim + " during an update",
-			fault:    "its strategy RollingUpdate starts the new pod before it stops the old pod; a lock then blocks the update, or both pods write to the same files",
-			advice:   []string{"unless the application supports that, " + setRecreate(d)},
-		}
-	}
-	return difference{
-		topic:     "strategy",
-		headline:  "runs two pods on claim " + claim + " during its update",
-		fault:     fmt.Sprintf("%s also uses claim %s, because the strategy RollingUpdate stops the old pod only when the new pod is ready", evidence.PodName(other), claim),
-		relevance: possible,
-		advice:    []string{"if the new pod fails on a lock of the old pod, and the old pod may stop at once, " + setRecreate(d)},
-	}
-}
-
-// describeBlockedSurge is about a claim that the scheduler gives to only one pod.
-func describeBlockedSurge(d *appsv1.Deployment, claim string) difference {
-	return difference{
-		topic:    "strategy",
-		headline: "cannot finish an update, because only one pod can use claim " + claim,
-		fault:    "the claim has the access mode ReadWriteOncePod, and the strategy RollingUpdate stops the old pod only when the new pod is ready",
-		advice:   []string{setRecreate(d)},
-	}
 }
 
 // describeSharing gives a note only to two copies of one application. Different programs often share files.

@@ -1,7 +1,6 @@
 package containers
 
 import (
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
@@ -11,30 +10,24 @@ import (
 // that are strings have the form namespace/name.
 type cluster struct {
 	evidence.Evidence
-	pods        *evidence.PodIndex
-	claims      map[string]*corev1.PersistentVolumeClaim
-	deployments map[string]*appsv1.Deployment
-	writers     map[string][]writer // by claim
+	pods    *evidence.PodIndex
+	claims  map[string]*corev1.PersistentVolumeClaim
+	writers map[string][]writer // by claim
 	// services are those that lead to ports of each pod.
 	services map[*corev1.Pod][]*corev1.Service
 }
 
 func clusterOf(e evidence.Evidence) cluster {
 	x := cluster{
-		Evidence:    e,
-		pods:        e.IndexPods(),
-		claims:      map[string]*corev1.PersistentVolumeClaim{},
-		deployments: map[string]*appsv1.Deployment{},
-		writers:     writersOf(e.Cluster.Pods),
-		services:    map[*corev1.Pod][]*corev1.Service{},
+		Evidence: e,
+		pods:     e.IndexPods(),
+		claims:   map[string]*corev1.PersistentVolumeClaim{},
+		writers:  writersOf(e.Cluster.Pods),
+		services: map[*corev1.Pod][]*corev1.Service{},
 	}
 	for i := range e.Cluster.Claims {
 		c := &e.Cluster.Claims[i]
 		x.claims[c.Namespace+"/"+c.Name] = c
-	}
-	for i := range e.Cluster.Deployments {
-		d := &e.Cluster.Deployments[i]
-		x.deployments[d.Namespace+"/"+d.Name] = d
 	}
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
