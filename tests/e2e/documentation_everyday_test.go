@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"strings"
 	"testing"
 	"time"
 
@@ -31,7 +30,7 @@ func TestEverydayTasks(t *testing.T) {
 	t.Run("a bad update gets no visitors and is undone", s.updateWebImage)
 	t.Run("the site requires its password", s.requireWebPassword)
 	t.Run("TCP and UDP show the address of the client", s.openLogPorts)
-	t.Run("the database never has two pods", s.restartDatabase)
+	t.Run("the database keeps its data in an update", s.restartDatabase)
 }
 
 // awaitWebStatus waits until the site responds to curl, with these options, with an HTTP status.
@@ -163,25 +162,6 @@ func (s everydayTest) restartDatabase(t *testing.T) {
 	s.RunBlock(t, "applications.md", "database", nil)
 	s.AwaitOutputWithin(t, scenario.PodUp, throughDatabaseService+"'select 1'", "1")
 	s.MustShell(t, throughDatabaseService+"'create table kept as select 42'")
-	old := s.AwaitPod(t, "default", "app=db", scenario.PodUp).Name
-
-	// With a rolling update, the old pod would still run when the new pod appears.
-	s.MustKubectl(t, "rollout", "restart", "deployment/db")
-	var pods string
-	hosts.Eventually(t, scenario.Ready, "the database has a new pod", func(ctx context.Context) (err error) {
-		pods, err = s.Kubectl(ctx, "get", "pods", "-l", "app=db", "-o", "jsonpath={range .items[*]}{.metadata.name}={.status.phase} {end}")
-		if err != nil {
-			return err
-		}
-		for pod := range strings.FieldsSeq(pods) {
-			if !strings.HasPrefix(pod, old+"=") {
-				return nil
-			}
-		}
-		return fmt.Errorf("the pods are %q", pods)
-	})
-	if strings.Contains(pods, old+"=Running") {
-		t.Errorf("the new pod was created while the old pod was running: %s", pods)
-	}
+	s.MustShell(t, "kelp kubectl rollout restart deployment/db; kelp kubectl rollout status deployment/db --timeout=3m")
 	s.AwaitOutputWithin(t, scenario.Ready, throughDatabaseService+"'table kept'", "42")
 }

@@ -7,11 +7,25 @@ var volumes = []Claim{
 		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir", "pkg/volumes/copies"},
 		Files:    []string{"manifests/local-storage.yaml"},
 	},
+	{
+		Name: "TestPodWaitsForThePreviousWriter",
+		Files: []string{
+			"pkg/node/kubelet/volumes_wait.go", "pkg/node/kubelet/volumes_writers.go",
+			"pkg/controlplane/apiserver/admission_writers_pods.go",
+		},
+	},
+	{
+		Name: "TestUpdatesAndDeletionsLoseNoConfirmedWrite",
+		Files: []string{
+			"pkg/node/kubelet/volumes_writers.go", "pkg/controlplane/apiserver/admission_writers.go",
+			"pkg/controlplane/apiserver/admission_writers_limits.go",
+		},
+	},
 	{Name: "TestVolumeIsImportedSharedAndGrown", Packages: []string{"pkg/volumes", "pkg/volumes/provision", "pkg/volumes/node"}},
 	{
 		Name:     "TestVolumeFollowsDataDirectory",
 		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir"},
-		Files:    []string{"tests/stand-ins/postgres", "tests/internal/scenario/postgres.go"},
+		Files:    []string{"tests/stand-ins/postgres", "tests/internal/scenario/postgres.go", "pkg/node/containerd/imagevolumes.go"},
 	},
 	{
 		Name: "TestVolumeBackups",
