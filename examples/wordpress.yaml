@@ -47,7 +47,7 @@ spec:
             - name: MARIADB_ROOT_PASSWORD
               valueFrom: {secretKeyRef: {name: database, key: root-password}}
           ports: [{name: mysql, containerPort: 3306}]
-          volumeMounts: [{name: data, mountPath: /var/lib/mysql}] # exactly the VOLUME of the image
+          volumeMounts: [{name: data, mountPath: /var/lib/mysql}]
           resources:
             requests: {cpu: 100m, memory: 256Mi}
             limits: {memory: 1Gi}
