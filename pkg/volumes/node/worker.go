@@ -73,6 +73,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	jobs.Go(func() {
 		_ = poll.Loop{Every: staticInterval}.Run(ctx, func(context.Context) error { storage.NoteStaticData(); return nil }) // ends with ctx
 	})
+	jobs.Go(func() { storage.KeepPrivate(ctx) })
 	jobs.Go(func() { w.machine.announce(ctx) })
 	jobs.Go(func() { _ = poll.Loop{Every: mountsInterval}.Run(ctx, w.machine.checkMounts) })      // ends with ctx
 	jobs.Go(func() { _ = poll.Loop{Every: divergedInterval}.Run(ctx, w.machine.reportDiverged) }) // ends with ctx

@@ -74,7 +74,7 @@ func TestCreateAllowsAllUsersToWrite(t *testing.T) {
 	if want := filepath.Join(dir, volumeName); path != want {
 		t.Errorf("created %s, want %s", path, want)
 	}
-	for name, want := range map[string]fs.FileMode{path: 0o777, dir: 0o701} {
+	for name, want := range map[string]fs.FileMode{path: 0o777, dir: 0o700} {
 		if info, err := os.Stat(name); err != nil || info.Mode().Perm() != want {
 			t.Errorf("%s: mode %v, %v, want %v", name, info.Mode(), err, want)
 		}

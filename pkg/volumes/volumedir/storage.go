@@ -21,9 +21,6 @@ const MaxName = 255
 
 const markerSuffix = ".volume"
 
-// storageMode allows pods to open their volumes, but not to list others.
-const storageMode fs.FileMode = 0o701
-
 // validName matches <PersistentVolume>_<namespace>_<claim>.
 var validName = regexp.MustCompile(`^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}_[a-z0-9-]+_[a-z0-9.-]+$`)
 
