@@ -73,6 +73,9 @@ func runValid(ctx context.Context, cfg config.Config, source reload.Source, onTr
 	for _, notice := range source.Origins.Notices() {
 		log.G(ctx).WithField("reason", notice).Info("read setting of k3s")
 	}
+	if err := reload.ProtectSecrets(source.File, cfg); err != nil {
+		log.G(ctx).WithError(err).Warn("failed to hide secrets from other users")
+	}
 	logInvalid(ctx, source)
 	err := run(cfg, source)
 	var invalid *reload.InvalidError

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -42,12 +43,17 @@ func (f configFile) timer(now, notBefore time.Time) <-chan time.Time {
 	return time.After(max(p.Until.Sub(now), notBefore.Sub(now)))
 }
 
-// mode returns the permissions of the file, or those of a new one.
-func (f configFile) mode() fs.FileMode {
-	if info, err := os.Stat(f.path); err == nil {
-		return info.Mode().Perm()
+// mode returns the permissions for a text: those of the file or of a new one, and none for others if the
+// text contains a secret.
+func (f configFile) mode(text []byte) fs.FileMode {
+	info, err := os.Stat(f.path)
+	if err != nil {
+		return 0o600
 	}
-	return 0o600
+	if config.SettingsContainSecret(text) {
+		return info.Mode().Perm() &^ others
+	}
+	return info.Mode().Perm()
 }
 
 // replace writes the file and keeps the previous one. If until is set, the change must be
@@ -59,12 +65,11 @@ func (f configFile) replace(data []byte, until time.Time) error {
 	if err != nil && !missing {
 		return fmt.Errorf("read previous configuration: %w", err)
 	}
-	mode := f.mode()
 	if err := atomicfile.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
 		return fmt.Errorf("create configuration directory: %w", err)
 	}
 	if !missing {
-		if err := atomicfile.Write(f.previousPath(), before, mode); err != nil {
+		if err := atomicfile.Write(f.previousPath(), before, f.mode(before)); err != nil {
 			return err
 		}
 	}
@@ -73,7 +78,7 @@ func (f configFile) replace(data []byte, until time.Time) error {
 			return err
 		}
 	}
-	return atomicfile.Write(f.path, data, mode)
+	return atomicfile.Write(f.path, data, f.mode(data))
 }
 
 // revert restores the previous file and keeps the unconfirmed one. It can be repeated after a
@@ -83,7 +88,6 @@ func (f configFile) revert(p pending) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read unconfirmed configuration: %w", err)
 	}
-	mode := f.mode()
 	var before []byte
 	if p.Before {
 		if before, err = os.ReadFile(f.previousPath()); err != nil {
@@ -91,12 +95,12 @@ func (f configFile) revert(p pending) error {
 		}
 	}
 	if unconfirmed != nil && string(unconfirmed) != string(before) {
-		if err := atomicfile.Write(f.revertedPath(), unconfirmed, mode); err != nil {
+		if err := atomicfile.Write(f.revertedPath(), unconfirmed, f.mode(unconfirmed)); err != nil {
 			return err
 		}
 	}
 	if p.Before {
-		err = atomicfile.Write(f.path, before, mode)
+		err = atomicfile.Write(f.path, before, f.mode(before))
 	} else {
 		err = remove(f.path)
 	}

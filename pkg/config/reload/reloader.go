@@ -180,6 +180,7 @@ func (r *Reloader) Refresh(ctx context.Context) error { return r.do(ctx, r.reloa
 
 // reload applies the current configuration, or reports why it is invalid.
 func (r *Reloader) reload(ctx context.Context) {
+	_ = ProtectSecrets(r.opts.Source.File, r.running) // the start has logged why a mode cannot change
 	health.Report(ctx, health.InputIgnored, unreadInputs(r.opts.Source.File, r.running))
 	desired, origins, _, err := r.load(ctx, nil)
 	if err != nil {
