@@ -25,8 +25,8 @@ func setupLog(cfg config.Log, debug bool, out io.Writer) *logrus.Logger {
 	own, libraries := logrus.New(), logrus.StandardLogger()
 	setLevels(own, cfg.Level, debug)
 	form := formatOf(cfg)
-	own.SetFormatter(form)
-	libraries.SetFormatter(withComponent{form})
+	own.SetFormatter(withoutCommands{form})
+	libraries.SetFormatter(withComponent{withoutCommands{form}})
 	own.SetOutput(out)
 	libraries.SetOutput(out)
 	return own
@@ -79,6 +79,9 @@ func (f withComponent) Format(e *logrus.Entry) ([]byte, error) {
 	if e.Level == logrus.FatalLevel { // logrus exits after this message
 		reason, _ := e.Data[logrus.ErrorKey].(error)
 		lastexit.Record(exitProblem(caller(), errors.Join(errors.New(e.Message), reason)))
+	}
+	if containsObject(e.Message) {
+		return nil, nil
 	}
 	stopped := strings.HasSuffix(e.Message, context.Canceled.Error()) ||
 		strings.HasSuffix(e.Message, "sql: database is closed")

@@ -22,6 +22,7 @@ func newServer(ctx context.Context, o Options) *grpc.Server {
 	if o.Remote != nil {
 		interceptors = append(interceptors, serializeTxns(), correctTxn)
 	}
+	interceptors = append(interceptors, logFailedWrite)
 	return grpc.NewServer(
 		grpc.ChainUnaryInterceptor(interceptors...),
 		grpc.ChainStreamInterceptor(cancelWatches, watchguard.Intercept),

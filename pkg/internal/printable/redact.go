@@ -1,9 +1,6 @@
 package printable
 
-import (
-	"regexp"
-	"slices"
-)
+import "regexp"
 
 // Redacted replaces a secret.
 const Redacted = "(redacted)"
@@ -24,11 +21,15 @@ var patterns = []pattern{
 	{regexp.MustCompile(`(?i)(https?_proxy=\\?["']?(?:\w+://)?)[^\s"]*@`), "$1" + Redacted + "@"},
 	{regexp.MustCompile(`([a-zA-Z][a-zA-Z0-9+.-]*://)[^/\s@"'<>]+@`), "$1" + Redacted + "@"},
 	{regexp.MustCompile(`[^\s"'/@:=]+:[^\s"'/@][^\s"'@]*@(tcp|unix)\(`), Redacted + "@$1("},
+	// A journal outlasts an upgrade, and up to format 7 kine logged the whole object of a failed write.
+	{regexp.MustCompile(`(?m)\b(error in (?:txn|put)) (?:compare|key):.*$`), "$1 " + Redacted},
 }
 
 // Redact returns a text without private keys, tokens, the passwords in URLs, and the arguments of pods.
-func Redact(text string) string {
-	for _, p := range slices.Concat(patterns, commandPatterns) {
+func Redact(text string) string { return RedactCommands(replace(text, patterns)) }
+
+func replace(text string, list []pattern) string {
+	for _, p := range list {
 		text = p.match.ReplaceAllString(text, p.replacement)
 	}
 	return text

@@ -15,3 +15,11 @@ func TestPasswordOfAProxyIsRedactedAsPeopleTypeIt(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedWriteInAnOldJournalIsRedacted(t *testing.T) {
+	t.Parallel()
+	const line = `ERROR datastore error in txn compare:{target:MOD key:"/a"} success:{request_put:{key:"/a" value:"hunter2"}}: disk is full`
+	if got := Redact(line + "\nnext"); got != "ERROR datastore error in txn (redacted)\nnext" {
+		t.Errorf("got %q", got)
+	}
+}
