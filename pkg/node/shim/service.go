@@ -97,6 +97,9 @@ func (s *service) RegisterTTRPC(server *ttrpc.Server) error {
 // program is missing fills /run. Remove this when upstream limits that log. TestRuntimeLogIsBounded covers it.
 func (s *service) Exec(ctx context.Context, r *task.ExecProcessRequest) (*emptypb.Empty, error) {
 	trimRuntimeLog(filepath.Join(s.bundles, r.ID))
+	if c := s.containers.get(r.ID); c != nil && isRemovable(c.options) {
+		pipeAllStreams(r)
+	}
 	return s.TTRPCTaskService.Exec(ctx, r)
 }
 
