@@ -37,7 +37,8 @@ func TestTooLargeObjectIsNotParsed(t *testing.T) {
 		data := []byte(configMap + "---\n" + configMap + "data:\n" + strings.Repeat("- {a: b}\n", lines))
 		var docs []Document
 		var err error
-		if size := allocated(func() { docs, err = Parse("a.yaml", data) }); size > len(data) {
+		// The conversion to UTF-8 makes one copy.
+		if size := allocated(func() { docs, err = Parse("a.yaml", data) }); size > 2*len(data) {
 			t.Errorf("a file of %d bytes needs %d", len(data), size)
 		}
 		if want = "a.yaml: document 2, line 5: " + want; len(docs) != 1 || fmt.Sprint(err) != want {

@@ -34,7 +34,7 @@ func TestParse(t *testing.T) {
 		"a generated name":                {text: "apiVersion: v1\nkind: Job\nmetadata: {generateName: a-}\n", err: "f.yaml: document 1, line 1: Job: generateName is not supported; set metadata.name"},
 		"text":                            {text: "just text\n", err: "f.yaml: document 1, line 1: not a Kubernetes object with apiVersion, kind and metadata"},
 		"a name that YAML takes for true": {text: "apiVersion: v1\nkind: Pod\nmetadata: {name: y}\n", err: "f.yaml: document 1, line 1: Pod: metadata.name is not a string; put it in quotes"},
-		"binary file":                     {text: "\xff\xfe", err: "f.yaml: not a UTF-8 text file"},
+		"binary file":                     {text: "\xff\x00", err: "f.yaml: not a UTF-8 text file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
