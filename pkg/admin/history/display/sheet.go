@@ -86,7 +86,7 @@ func outages(v period.View) string {
 		return "Nothing needs attention."
 	}
 	longest := slices.MaxFunc(down, func(a, b Served) int { return cmp.Compare(a.DownSeconds, b.DownSeconds) })
-	text := fmt.Sprintf("Nothing needs attention now. In this period, %s was down for %s", longest.Title, duration(int(longest.DownSeconds)))
+	text := fmt.Sprintf("Nothing needs attention now. In this period, %s was down for %s", longest.Title, Seconds.Format(float64(longest.DownSeconds)))
 	if len(down) > 1 {
 		text += fmt.Sprintf(", and %d more at times", len(down)-1)
 	}
@@ -105,7 +105,7 @@ func silence(v period.View) string {
 	if total == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" There are no records of %s, in which sites may have been down.", duration(int(total.Seconds())))
+	return fmt.Sprintf(" There are no records of %s, in which sites may have been down.", Seconds.Format(total.Seconds()))
 }
 
 func notes(v period.View) (list []string) {
