@@ -23,6 +23,8 @@ func TestCommandsOfProbesAndHooksAreNotLogged(t *testing.T) {
 	refused := fmt.Errorf("Get %q: connection refused", url)
 	for _, format := range []config.Log{{Level: "debug"}, {Level: "debug", Format: config.LogJSON}} {
 		own, out := capture(t, format)
+		setupKlog()
+		t.Cleanup(klog.ClearLogger)
 		for name, logIt := range map[string]func(){
 			"timeout": func() {
 				klog.ErrorS(context.DeadlineExceeded, "ExecSync cmd from runtime service failed", "containerID", "1", "cmd", script)
