@@ -66,6 +66,7 @@ func TestNewInstallationUsesCrun(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	s := startWithCrun(t, "crun")
 	checkPodFeaturesWithCrun(t, s)
+	checkStreamsOfCommands(t, s)
 	db := startDatabase(t, s)
 	checkRemovalOfCrun(t, s, db)
 	checkExplicitCrunNeverFallsBack(t, s)
@@ -127,7 +128,23 @@ func checkPodFeaturesWithCrun(t *testing.T, s *scenario.Server) {
 	if out, _ := s.Kelp(t, "doctor"); strings.Contains(out, "swordfish") {
 		t.Errorf("the doctor prints the arguments of a probe:\n%s", out)
 	}
+	s.AwaitLog(t, scenario.Soon, "ExecSync cmd from runtime service failed")
+	if log := s.MustShell(t, "journalctl --all --output=cat --unit=kelp"); strings.Contains(log, "swordfish") {
+		t.Error("the log contains the arguments of a probe")
+	}
 	s.MustKubectl(t, "delete", "pods", "users", "sysctl", "privileged", "probed", "way-out", "--timeout=2m")
+}
+
+// checkStreamsOfCommands checks that crun cannot give the host's /dev/null to the user of a pod.
+func checkStreamsOfCommands(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	s.Apply(t, fmt.Sprintf(sleepingPod, "user", "securityContext: {runAsUser: 999, runAsGroup: 999}", ""))
+	awaitRuntime(t, s, "user", "crun")
+	s.AwaitOutput(t, "kelp kubectl exec user -- sh -c 'cat; stat -L -c %F /proc/self/fd/[012]' | xargs", "fifo fifo fifo")
+	s.AwaitOutput(t, "echo input | kelp kubectl exec -i user -- cat", "input")
+	s.MustShell(t, "script -qec 'kelp kubectl exec -it user -- true' /dev/null")
+	s.AwaitOutput(t, "stat -c %u:%g /dev/null", "0:0")
+	s.MustKubectl(t, "delete", "pod", "user", "--timeout=2m")
 }
 
 func checkRemovalOfCrun(t *testing.T, s *scenario.Server, db scenario.Postgres) {
