@@ -46,6 +46,7 @@ var servers = []Claim{
 	{Name: "TestAnonymousClientsAreRejected", Packages: []string{"pkg/controlplane/apiserver", "pkg/controlplane/listener"}},
 	{Name: "TestRequestedServerNameDoesNotChangeCertificate", Packages: []string{"pkg/controlplane/listener"}},
 	{Name: "TestOnlyRootCanAccessKeysAndSockets", Packages: []string{"pkg/pki", "pkg/process/localapi", "pkg/internal/sockets"}},
+	{Name: "TestVolumesAndSecretSettingsArePrivate", Files: []string{"pkg/config/secrets.go", "pkg/config/reload/private.go", "pkg/volumes/volumedir/private.go"}},
 	{Name: "TestCISBenchmark", Packages: []string{"pkg/controlplane/apiserver"}, Files: []string{"tests/internal/cis"}},
 	{
 		Name:     "TestHardened",
