@@ -14,7 +14,7 @@ func alertCommand() *cli.Command {
 		Name:  "alert",
 		Usage: "Test the delivery of alerts",
 		Description: `To get alerts, set alerts.webhook, alerts.heartbeat or both to a URL in /etc/kelp/config.yaml on
-the first server. They apply without a restart. The URLs are secrets, so give the file mode 0600.`,
+the first server. They apply without a restart.`,
 		Subcommands: []*cli.Command{{
 			Name:  "test",
 			Usage: "Send a test message and a heartbeat",
