@@ -33,6 +33,10 @@ func Appliers(n *Node) []reload.Applier {
 			n.NetworkPolicy.Enable(cfg.NetworkPolicyEnabled())
 			return nil
 		}},
+		reload.Applier{Name: names.KubeProxy, Settings: []string{"components.disable"}, Apply: func(_ context.Context, cfg config.Config) error {
+			n.Proxy.FollowLoadBalancer(cfg)
+			return nil
+		}},
 		reload.Applier{Name: names.PeerProbes, Settings: []string{"failover.disable"}, Apply: func(_ context.Context, cfg config.Config) error {
 			n.Peers.Enable(!cfg.Failover.Disable)
 			return nil

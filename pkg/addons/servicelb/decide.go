@@ -10,13 +10,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
 const usedBy = "is used by "
 
 // Class is the loadBalancerClass that selects this controller by name.
-const Class = "kelp.io/servicelb"
+const Class = names.ServiceLBClass
 
 // view is the state of the cluster that decide needs.
 type view struct {

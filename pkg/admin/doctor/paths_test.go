@@ -26,16 +26,23 @@ func TestBlockedPathIsTheCauseOfDNSProblems(t *testing.T) {
 	}
 }
 
-func TestSourceRangesLeaveTheNodePortOpen(t *testing.T) {
+func TestSourceRangesCloseTheNodePortUnlessAnotherBalancerServesIt(t *testing.T) {
 	t.Parallel()
 	s := corev1.Service{Spec: corev1.ServiceSpec{ClusterIPs: []string{"10.43.0.5"}, Ports: []corev1.ServicePort{{Port: 5432, NodePort: 30432, Protocol: "TCP"}}}}
 	s.Namespace, s.Name, s.Status.LoadBalancer.Ingress = "shop", "db", []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}}
 	want := []string{"5432/tcp: Service shop/db", "30432/tcp: node port of Service shop/db"}
-	for i, ranges := range [][]string{nil, {"10.0.0.0/8"}} {
-		s.Spec.LoadBalancerSourceRanges = ranges
-		f := network.CheckOpenPorts(evidence.Evidence{OpenPorts: evidence.ServicePorts([]corev1.Service{s}, netip.MustParseAddr("192.0.2.1"))})[0]
-		if f.Level != finding.Warning || !slices.Equal(f.Details, want[i:]) {
-			t.Errorf("ranges %v: got %+v", ranges, f)
+	for i, c := range []struct{ ranges, disabled []string }{{}, {[]string{"10.0.0.0/8"}, []string{"servicelb"}}, {ranges: []string{"10.0.0.0/8"}}} {
+		var e evidence.Evidence
+		s.Spec.LoadBalancerSourceRanges, e.Config.Components.Disable = c.ranges, c.disabled
+		e.OpenPorts = evidence.ServicePorts(e.Config, []corev1.Service{s}, netip.MustParseAddr("192.0.2.1"))
+		var got []string
+		for _, f := range network.CheckOpenPorts(e) {
+			if f.Level == finding.Warning {
+				got = f.Details
+			}
+		}
+		if !slices.Equal(got, want[i:]) {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
 }

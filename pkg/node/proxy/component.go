@@ -18,10 +18,12 @@ import (
 	proxyconfig "k8s.io/kubernetes/pkg/proxy/apis/config"
 	"k8s.io/kubernetes/pkg/util/kernel"
 
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/healthcheck"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
 )
 
@@ -38,13 +40,20 @@ type Proxy struct {
 	in       Inputs
 	healthz  atomic.Pointer[string]   // the address of the health server, "" if disabled
 	steering atomic.Pointer[steering] // nil until kube-proxy runs
+	balanced latest.Value[bool]       // whether kelp's load balancer runs
 }
 
 // New returns a Proxy that is not running.
 func New(cfg config.Config, in Inputs) *Proxy {
 	linux, _ := kernel.GetVersion() // nil after an error
-	return &Proxy{cfg: cfg, in: in.withKernel(linux)}
+	p := &Proxy{cfg: cfg, in: in.withKernel(linux)}
+	p.FollowLoadBalancer(cfg)
+	return p
 }
+
+// FollowLoadBalancer notes whether a configuration has kelp's load balancer, whose source ranges also hold at
+// node ports.
+func (p *Proxy) FollowLoadBalancer(cfg config.Config) { p.balanced.Set(!cfg.Disabled(names.ServiceLB)) }
 
 // Merged returns kube-proxy's arguments, including the user's.
 func (p *Proxy) Merged() (*arguments.Set, error) { return p.parse(flagSet(app.NewOptions())) }
@@ -123,9 +132,7 @@ func (p *Proxy) run(ctx context.Context, o *app.Options) error {
 	}
 	follow := make(chan func(), 1)
 	if err := beforeRun(o, func(s *app.ProxyServer) {
-		steer := newSteering(s.Proxier)
-		p.steering.Store(steer)
-		follow <- extend(following, p.cfg, p.in.Avoided, steer, s)
+		follow <- p.extend(following, s)
 	}); err != nil {
 		return err
 	}

@@ -25,17 +25,27 @@ import (
 // writes its rules at most once a second.
 const settleTime = time.Second
 
-// extend puts a provider into kube-proxy, and returns a function that tells it about changes of the
-// host and of the avoided nodes until ctx ends.
-func extend(ctx context.Context, cfg config.Config, avoided AvoidedNodes, steer *steering, s *app.ProxyServer) (follow func()) {
-	p := newProvider(steer, cfg.Node.IPs)
-	s.Proxier = p
-	readAddresses := func() {
+// extend puts providers into kube-proxy, and returns a function that tells them about changes of the
+// host, of the settings and of the avoided nodes until ctx ends.
+func (p *Proxy) extend(ctx context.Context, s *app.ProxyServer) (follow func()) {
+	cfg, avoided := p.cfg, p.in.Avoided
+	ranges := newSourceRanges(s.Proxier)
+	steer := newSteering(ranges)
+	p.steering.Store(steer)
+	first := newProvider(steer, cfg.Node.IPs)
+	s.Proxier = first
+	var nodePorts []netip.Addr
+	var reconfigured <-chan struct{}
+	configure := func() {
 		if h, err := config.DetectHost(); err == nil {
-			p.setAddresses(otherAddresses(cfg, h, s.Config.NodePortAddresses))
+			first.setAddresses(otherAddresses(cfg, h, s.Config.NodePortAddresses))
+			nodePorts = nodePortAddresses(cfg, h, s.Config.NodePortAddresses)
 		}
+		var balanced bool
+		balanced, _, reconfigured = p.balanced.Peek()
+		ranges.configure(balanced, nodePorts)
 	}
-	readAddresses()
+	configure()
 	return func() {
 		var wg sync.WaitGroup
 		defer wg.Wait()
@@ -58,10 +68,12 @@ func extend(ctx context.Context, cfg config.Config, avoided AvoidedNodes, steer 
 			select {
 			case <-ctx.Done():
 			case <-changed:
-				readAddresses()
+				configure()
+			case <-reconfigured:
+				configure()
 			case <-missing: // also before kube-proxy has written them for the first time
 				log.G(ctx).Debug("writing missing rules of Services")
-				p.rewrite()
+				first.rewrite()
 			}
 		}
 	}
@@ -97,9 +109,14 @@ func watchAddresses(ctx context.Context, cfg config.Config, changed func()) erro
 	})
 }
 
-// otherAddresses returns the lasting addresses of this machine on which node ports are open, without
-// those of the node, of pods and of single Services. Open is kube-proxy's nodeport-addresses.
+// otherAddresses returns nodePortAddresses without those of the node.
 func otherAddresses(cfg config.Config, h config.Host, open []string) []netip.Addr {
+	return slices.DeleteFunc(nodePortAddresses(cfg, h, open), func(a netip.Addr) bool { return slices.Contains(cfg.Node.IPs, a) })
+}
+
+// nodePortAddresses returns the lasting addresses of this machine on which node ports are open, without
+// those of pods and of single Services. Open is kube-proxy's nodeport-addresses.
+func nodePortAddresses(cfg config.Config, h config.Host, open []string) []netip.Addr {
 	var allowed []netip.Prefix
 	for _, text := range open {
 		if p, err := netip.ParsePrefix(text); err == nil {
@@ -112,7 +129,8 @@ func otherAddresses(cfg config.Config, h config.Host, open []string) []netip.Add
 	}
 	var list []netip.Addr
 	for _, a := range h.Addresses {
-		if !a.Transient && !slices.Contains(cfg.Node.IPs, a.Addr) && !inAny(taken, a.Addr) && (len(open) == 0 || inAny(allowed, a.Addr)) {
+		isUsable := slices.Contains(cfg.Node.IPs, a.Addr) || !a.Transient && !inAny(taken, a.Addr)
+		if isUsable && (len(open) == 0 || inAny(allowed, a.Addr)) {
 			list = append(list, a.Addr)
 		}
 	}

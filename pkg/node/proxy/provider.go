@@ -57,15 +57,21 @@ func (p *provider) OnServiceUpdate(old, now *corev1.Service) {
 		passed = p.extended(now)
 		p.services[nameOf(now)] = service{now, passed}
 	}
-	switch {
-	case old == nil:
-		p.Provider.OnServiceAdd(passed)
-	case passed == nil:
-		p.Provider.OnServiceDelete(old)
-	default:
-		p.Provider.OnServiceUpdate(old, passed)
-	}
+	passService(p.Provider, old, passed)
 	p.count(released, -1)
+}
+
+// passService passes on a change of a Service. Either Service can be nil.
+func passService(to upstream.Provider, old, now *corev1.Service) {
+	switch {
+	case old == nil && now == nil:
+	case old == nil:
+		to.OnServiceAdd(now)
+	case now == nil:
+		to.OnServiceDelete(old)
+	default:
+		to.OnServiceUpdate(old, now)
+	}
 }
 
 // count changes the claims of addresses, and updates the Services if that concerns this machine.

@@ -35,6 +35,7 @@ var sites = []Claim{
 		Files: []string{"examples/wordpress.yaml", "tests/stand-ins/wordpress", "tests/internal/scenario/wordpress_api.go"},
 	},
 	{Name: "TestLoadBalancerPortConflicts", Packages: []string{"pkg/addons/servicelb", "pkg/internal/sockets"}},
+	{Name: "TestSourceRangesHoldAtNodePorts", Packages: []string{"pkg/node/proxy"}},
 	{
 		Name:     "TestFloatingAddresses",
 		Packages: []string{"pkg/node/floating", "pkg/addons/servicelb"},

@@ -835,7 +835,7 @@
   - '30080/tcp: node port of Service shop/web'
   next:
   - to close a port, give its Service the type ClusterIP, or remove the hostPort
-  - to limit its clients, set loadBalancerSourceRanges, and remove the node ports
+  - to limit its clients, set loadBalancerSourceRanges
 - level: warning
   subject: network
   text: some connections of pods have just begun to fail; a node or a pod may be starting or stopping

@@ -9,8 +9,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/firewall"
 )
@@ -41,7 +43,7 @@ func observeOpenPorts(ctx context.Context, cfg config.Config, c objects.Cluster)
 	}
 	rules, _ := firewall.Read(ctx) // the checks of the machine report the error
 	for _, h := range firewall.Hosts(cfg) {
-		for _, p := range slices.Concat(ServicePorts(c.Services, h.Address), hostPorts(c.Pods, cfg.Node.Name)) {
+		for _, p := range slices.Concat(ServicePorts(cfg, c.Services, h.Address), hostPorts(c.Pods, cfg.Node.Name)) {
 			if blocks := rules.Bypassed(h, strings.ToLower(string(p.Protocol)), uint16(p.Port), uint16(p.Target)); len(blocks) > 0 {
 				p.DeniedBy = blocks[0].String()
 				open = append(open, p)
@@ -52,7 +54,7 @@ func observeOpenPorts(ctx context.Context, cfg config.Config, c objects.Cluster)
 }
 
 // ServicePorts returns the ports that Services open for all clients in the IP family of an address.
-func ServicePorts(services []corev1.Service, own netip.Addr) (list []OpenPort) {
+func ServicePorts(cfg config.Config, services []corev1.Service, own netip.Addr) (list []OpenPort) {
 	for i := range services {
 		s := &services[i]
 		if !slices.ContainsFunc(s.Spec.ClusterIPs, func(ip string) bool { return strings.Contains(ip, ":") == own.Is6() }) {
@@ -60,6 +62,7 @@ func ServicePorts(services []corev1.Service, own netip.Addr) (list []OpenPort) {
 		}
 		ranges := s.Spec.LoadBalancerSourceRanges
 		forAll := len(ranges) == 0 || slices.ContainsFunc(ranges, func(r string) bool { return strings.HasSuffix(r, "/0") })
+		isOurs := !cfg.Disabled(names.ServiceLB) && ptr.Deref(s.Spec.LoadBalancerClass, names.ServiceLBClass) == names.ServiceLBClass
 		for _, p := range s.Spec.Ports {
 			add := func(kind string, port int32) {
 				list = append(list, OpenPort{Port: port, Target: cmp.Or(p.TargetPort.IntVal, p.Port), Protocol: p.Protocol, Kind: kind, Namespace: s.Namespace, Name: s.Name})
@@ -67,7 +70,7 @@ func ServicePorts(services []corev1.Service, own netip.Addr) (list []OpenPort) {
 			if forAll && len(s.Status.LoadBalancer.Ingress) > 0 {
 				add("Service", p.Port)
 			}
-			if p.NodePort != 0 {
+			if p.NodePort != 0 && (forAll || !isOurs) {
 				add("node port of Service", p.NodePort)
 			}
 		}

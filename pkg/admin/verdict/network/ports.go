@@ -26,7 +26,7 @@ func CheckOpenPorts(e evidence.Evidence) []finding.Finding {
 		if p.Namespace != routing.Namespace && f.Level == finding.Note {
 			f.Level = finding.Warning
 			example = p
-			f.Next = []string{"to close a port, give its Service the type ClusterIP, or remove the hostPort", "to limit its clients, set loadBalancerSourceRanges, and remove the node ports"}
+			f.Next = []string{"to close a port, give its Service the type ClusterIP, or remove the hostPort", "to limit its clients, set loadBalancerSourceRanges"}
 		}
 	}
 	f.Cause = "their packets are forwarded to pods, so " + example.DeniedBy + " does not see them"
