@@ -24,6 +24,8 @@ func Rehearse(ctx context.Context, cfg config.Config, snapshot string) error {
 	}); err != nil {
 		return err
 	}
-	_, err := restore.Verify(ctx, restore.TargetOf(cfg), snapshot)
-	return err
+	if _, err := restore.Verify(ctx, restore.TargetOf(cfg), snapshot); err != nil {
+		return err
+	}
+	return checkSitesStayOpen(ctx, cfg)
 }

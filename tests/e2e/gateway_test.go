@@ -122,6 +122,7 @@ func TestGateway(t *testing.T) {
 	t.Run("IngressRoute", func(t *testing.T) { serveIngressRoute(t, s, site) })
 	t.Run("class of the user", func(t *testing.T) { serveOwnClass(t, s, site) })
 	t.Run("settings for all sites", func(t *testing.T) { applySettingsForAllSites(t, s, site) })
+	t.Run("missing protection", func(t *testing.T) { closeUnprotectedSites(t, s, site) })
 	t.Run("TLS of clients and pods", func(t *testing.T) { serveTLS(t, s, site) })
 	t.Run("constant load", func(t *testing.T) { changeUnderLoad(t, s, site) })
 	t.Run("disabled", func(t *testing.T) { disableGateway(t, s, site) })

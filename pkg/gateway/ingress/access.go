@@ -27,41 +27,16 @@ func (c *compiler) access() {
 		c.rejectf("%s", err)
 	}
 	c.base.AllowedSources = sources
-	c.reportIncomplete("auth-url", "auth-signin", "auth-response-headers", "auth-snippet")
-	if c.nginx("auth-tls-verify-client") != "off" {
-		c.reportIncomplete(clientCASecret, "auth-tls-verify-client", "auth-tls-match-cn")
-	}
 	if c.base.BasicAuth, err = c.basicAuth(); err != nil {
 		c.rejectf("%s", err)
 	}
 }
 
-// reportIncomplete reports a check that lacks its main annotation, such as after a variable of a
-// template was not set.
-func (c *compiler) reportIncomplete(main string, others ...string) {
-	exists := func(name string) bool { _, ok := c.all[nginxPrefix+name]; return ok }
-	if c.nginx(main) == "" && (exists(main) || slices.ContainsFunc(others, exists)) {
-		c.problemf("%s is missing or empty, so its check does not apply to any client", main)
-	}
-}
-
-// allowList returns the allowed addresses. ingress-nginx prefers the newer name of the annotation, and
-// closes a site whose list is empty, such as after a variable of a template was not set.
+// allowList returns the allowed addresses. ingress-nginx prefers the newer name of the annotation.
 func (c *compiler) allowList() []string {
-	const newer, older = "allowlist-source-range", "whitelist-source-range"
-	list, more := c.list(newer), c.list(older)
+	list, more := c.list("allowlist-source-range"), c.list("whitelist-source-range")
 	if len(list) == 0 || c.class.name != nginxClass {
 		list = append(more, list...)
-	}
-	for _, name := range []string{newer, older} {
-		if _, exists := c.all[nginxPrefix+name]; !exists || len(list) > 0 {
-			continue
-		}
-		if c.class.is(nginxClass) {
-			c.rejectf("%s is empty", name)
-		} else {
-			c.problemf("%s is empty, so all clients have access", name)
-		}
 	}
 	return list
 }

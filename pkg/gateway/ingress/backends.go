@@ -89,8 +89,10 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 }
 
 func (c *compiler) resolvePort(s *corev1.Service, wanted networkingv1.ServiceBackendPort) (routing.Backend, error) {
-	if c.route.Kind == ingressKind && c.class.name != nginxClass && hasMiddlewares(s) {
-		return routing.Backend{}, fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to router.middlewares", s.Name)
+	if c.route.Kind == ingressKind && hasMiddlewares(s) {
+		err := fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to router.middlewares", s.Name)
+		c.closures = append(c.closures, closure{err.Error(), traefikPrefix + "service.middlewares"})
+		return routing.Backend{}, err
 	}
 	selected := func(p corev1.ServicePort) bool {
 		if wanted.Name != "" {
@@ -129,10 +131,10 @@ func (c *compiler) resolvePort(s *corev1.Service, wanted networkingv1.ServiceBac
 	return backend, err
 }
 
-// hasMiddlewares reports whether Traefik would apply Middlewares to all requests for a Service.
+// hasMiddlewares reports whether a Service asks for Middlewares for all its requests.
 func hasMiddlewares(s *corev1.Service) bool {
-	for name, value := range s.Annotations {
-		if value != "" && strings.EqualFold(name, traefikPrefix+"service.middlewares") {
+	for name := range s.Annotations {
+		if strings.EqualFold(name, traefikPrefix+"service.middlewares") {
 			return true
 		}
 	}

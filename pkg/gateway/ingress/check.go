@@ -17,6 +17,7 @@ import (
 	strictjson "sigs.k8s.io/json"
 
 	"github.com/kelp-project/kelp/pkg/apis"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
 )
@@ -33,6 +34,7 @@ type Files struct {
 	stores       []*traefik.TLSStore
 	chartConfigs []*apis.HelmChartConfig
 	grants       []*gatewayv1.ReferenceGrant
+	config       config.Gateway
 }
 
 // Add adds an object, if routes can depend on its kind.
@@ -90,7 +92,7 @@ func DecodeInto[T any](list *[]*T, u *unstructured.Unstructured) error {
 }
 
 func (f *Files) settings() settings {
-	return origins{chartConfigs: f.chartConfigs, stores: f.stores, secret: f.traefikObjects().Secret}.settings()
+	return origins{config: f.config, chartConfigs: f.chartConfigs, stores: f.stores, secret: f.traefikObjects().Secret}.settings()
 }
 
 // compile compiles the Ingresses and IngressRoutes. One that is not served gets the class that its event
@@ -111,12 +113,14 @@ func (f *Files) compile() (all []*compiler) {
 	for _, r := range f.routes {
 		sources = append(sources, sourceOf(r))
 	}
+	closed := f.settings().closed
 	for _, s := range sources {
 		found, served := s.class(classes)
 		if !served {
 			found = class{name: migrationFor(s, classes).Like}
 		}
 		c := newCompiler(s.Ingress, found, f.objectsFor(s.Ingress))
+		c.found.closed = closed
 		c.found.sharing = func(setting string) []*networkingv1.Ingress { return siblings(s, shared[setting], classes) }
 		c.found.servesNginx = func() bool {
 			return slices.ContainsFunc(f.ingresses, func(in *networkingv1.Ingress) bool { return likeNginx(in, classes) })

@@ -70,8 +70,8 @@ func TestLimitsOfAccessAreNotLostSilently(t *testing.T) {
 		"another value is reported":                           {ingressWith("traefik", "t/router.tls: 'yes'"), "GET / => web got\nevent => HTTP stays on"},
 		"a misspelled annotation (parseRouterConfig)":         {ingressWith("traefik", "t/router.middleware: default-auth@kubernetescrd"), "GET / => status 503\nevent => router.middleware may"},
 		"Middlewares of a Service (loadService)":              {ingressWith("traefik", "") + service("service.Middlewares: default-auth@kubernetescrd"), "GET / => status 503\nevent => Middlewares of the Service"},
-		"a login without a URL":                               {ingressWith("nginx", "n/auth-signin: 'https://b.test'"), "GET / => web got\nevent => auth-url is missing"},
-		"client certificates without a CA":                    {ingressWith("nginx", "n/auth-tls-verify-client: 'on'"), "GET / => web got\nevent => auth-tls-secret is missing"},
+		"a login without a URL":                               {ingressWith("nginx", "n/auth-signin: 'https://b.test'"), "GET / => status 503\nevent => auth-signin has no effect without auth-url"},
+		"client certificates without a CA":                    {ingressWith("nginx", "n/auth-tls-verify-client: 'on'"), "GET / => status 503\nevent => without auth-tls-secret"},
 		"a login at a loopback address":                       {ingressWith("nginx", "n/auth-url: 'http://127.0.0.1:4180'"), "GET / => status 503\nevent => loopback"},
 		"a login without a namespace":                         {ingressWith("traefik", "t/router.middlewares: m") + middleware("m", "forwardAuth: {address: 'http://auth'}"), "GET / => status 503\nevent => auth.NAMESPACE.svc"},
 		"rejectStatusCode keeps the list":                     {ingressWith("traefik", "t/router.middlewares: m") + middleware("m", "ipAllowList: {sourceRange: [10.0.0.1], rejectStatusCode: 404}"), "GET / => status 403\nevent => rejectStatusCode"},
@@ -82,7 +82,7 @@ func TestLimitsOfAccessAreNotLostSilently(t *testing.T) {
 			GET /a/b | Key: 1 => web got
 			GET /b => web got`},
 		"under an unknown condition": {snippet("nginx", login), "GET / => status 503\nevent => cookie_user"},
-		"which the class kelp keeps": {snippet("kelp", login), "GET / => web got\nevent => cookie_user"},
+		"also in the class kelp":     {snippet("kelp", login), "GET / => status 503\nevent => cookie_user"},
 	}.run(t)
 }
 

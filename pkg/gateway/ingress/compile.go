@@ -26,6 +26,8 @@ type objects struct {
 	sharing func(key string) []*networkingv1.Ingress
 	// servesNginx reports whether an Ingress has a class like nginx. Only IngressRoutes need it.
 	servesNginx func() bool
+	// closed has the reasons for which the gateway closes listeners, by their names.
+	closed map[string]string
 }
 
 func newObjects(domain string) objects {
@@ -51,6 +53,7 @@ type compiler struct {
 	auth                       *routing.ForwardAuth
 	locations                  []routing.Rule // of snippets
 	shared                     map[string]sharedHost
+	closures                   []closure
 }
 
 func newCompiler(in *networkingv1.Ingress, class class, found objects) *compiler {
@@ -90,6 +93,7 @@ func (c *compiler) compile() (routing.Route, []string) {
 	c.readBackendOptions()
 	c.readPathOptions()
 	c.readSteps()
+	c.closeUnprotected(c.in.Annotations)
 	listeners := c.listeners()
 	for _, r := range c.rules() {
 		c.addHost(r)
@@ -102,8 +106,7 @@ func (c *compiler) compile() (routing.Route, []string) {
 	c.attach(listeners)
 	c.nameCertificates()
 	c.checkCertificates()
-	c.reportUnsupported(c.class)
-	c.reportOthers(c.class)
+	c.reportUnsupported()
 	c.limitToClass()
 	c.closeIfRejected()
 	return c.route, c.problems
@@ -193,7 +196,7 @@ func (c *compiler) addPath(host string, p networkingv1.HTTPIngressPath) {
 	if err == nil {
 		rewrite.Path, err = c.rewrite(&rule, p, match)
 	}
-	if err != nil && limitsAccess(&rule) {
+	if err != nil && (c.rejected || limitsAccess(&rule)) {
 		// Another rule could serve the path without the checks.
 		fixed, _ := cutExpression(p.Path)
 		c.failf("requests for %s get the status 503: path %s: %s", fixed, p.Path, err)
@@ -262,6 +265,9 @@ func (c *compiler) attach(listeners []string) {
 	delete(c.hosts, "")
 	names := slices.Sorted(maps.Keys(c.hosts))
 	for _, l := range listeners {
+		if reason := c.found.closed[l]; reason != "" && !c.isSolver() {
+			c.failf("%s", closedProblem(l, reason))
+		}
 		if len(names) > 0 {
 			c.route.Attachments = append(c.route.Attachments, routing.Attachment{Parent: ingressKind, Listener: l, Hostnames: names})
 		}

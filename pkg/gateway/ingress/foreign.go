@@ -2,13 +2,9 @@ package ingress
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 )
-
-// aboutAccess matches the annotations that can limit access.
-var aboutAccess = regexp.MustCompile(`/(auth-.*|(white|allow|deny)list-source-range|satisfy|.*-snippets?|basic-auth-secret|jwt-.*|policies|router\.middlewares|router\.tls\.options)$`)
 
 // foreignPrefix returns the prefix of the annotations that the controller of the class ignores, or "".
 func (c class) foreignPrefix() string {
@@ -23,7 +19,7 @@ func (a *annotations) dropForeign(c class) {
 	prefix := c.foreignPrefix()
 	for _, name := range slices.Sorted(maps.Keys(a.all)) {
 		lower := strings.ToLower(name)
-		anyCase := c.name == traefikClass || aboutAccess.MatchString(lower)
+		anyCase := c.name == traefikClass || isAboutAccess(name, a.all[name])
 		if anyCase && strings.HasPrefix(name, traefikPrefix) && lower != name {
 			a.all[lower] = a.all[name] // Traefik ignores the case, as in router.entryPoints
 			delete(a.all, name)
@@ -32,7 +28,7 @@ func (a *annotations) dropForeign(c class) {
 		case prefix == "" || !strings.HasPrefix(name, prefix):
 		case name == nginxPrefix+"whitelist-source-range" && a.all[name] == "0.0.0.0/0,::/0":
 			// It admits all clients. cert-manager sets it on its solvers in each class.
-		case c.declared || aboutAccess.MatchString(name):
+		case c.declared || isAboutAccess(name, a.all[name]) || strings.HasSuffix(name, "-snippet"):
 			kept = append(kept, name)
 		default:
 			dropped = append(dropped, name)
@@ -47,37 +43,15 @@ func (a *annotations) dropForeign(c class) {
 	}
 }
 
-var (
-	// misspelledCheck matches what was meant to be router.middlewares or router.tls.options.
-	misspelledCheck = regexp.MustCompile(`^` + regexp.QuoteMeta(traefikPrefix) + `.*(middleware|tls\.option)`)
-	// blockingRule matches a configuration of ModSecurity with a rule of its own that rejects requests.
-	blockingRule = regexp.MustCompile(`(?is)SecRuleEngine\s+On\b.*\bSecRule\s.*\b(deny|drop|block)\b`)
-)
-
-// reportUnsupported reports the annotations that were not read. Traefik does not serve an Ingress with
-// an annotation of a router that it does not know, so a typing error opens no site there.
-func (a *annotations) reportUnsupported(c class) {
-	names := a.unsupported()
-	if len(names) > 0 {
+// reportUnsupported reports the annotations that were not read, and those of the controller of F5, whose class also
+// has the name nginx.
+func (a *annotations) reportUnsupported() {
+	if names := a.unsupported(); len(names) > 0 {
 		a.problemf("annotations that kelp does not support: %s", strings.Join(names, ", "))
 	}
-	for _, name := range names {
-		if c.is(traefikClass) && misspelledCheck.MatchString(name) || c.is(nginxClass) && name == nginxPrefix+"modsecurity-snippet" && blockingRule.MatchString(a.all[name]) {
-			a.rejectf("%s may limit access and is not supported", name)
-		}
-	}
-}
-
-// reportOthers reports the annotations of the controller of F5, whose class also has the name nginx, and
-// limits of access with a prefix that ingress-nginx and Traefik no longer read.
-func (a *annotations) reportOthers(c class) {
 	var ignored []string
 	for _, name := range slices.Sorted(maps.Keys(a.all)) {
-		prefix, _, _ := strings.Cut(name, "/")
-		switch f5 := prefix == "nginx.org" || prefix == "nginx.com"; {
-		case f5 && c.is(nginxClass) && aboutAccess.MatchString(name):
-			a.rejectf("%s may limit access and is not supported", name)
-		case f5 || prefix == "ingress.kubernetes.io" && aboutAccess.MatchString(name):
+		if prefix, _ := splitName(name); prefix == "nginx.org/" || prefix == "nginx.com/" {
 			ignored = append(ignored, name)
 		}
 	}

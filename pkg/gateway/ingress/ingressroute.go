@@ -48,6 +48,7 @@ func (c *compiler) compileRoute(r *traefik.IngressRoute) {
 	if c.route.Issuer, err = routing.IssuerOf(r.Annotations); err != nil {
 		c.problemf("%s", err)
 	}
+	c.closeUnprotected(r.Annotations)
 	for _, field := range r.Unknown {
 		if strings.Contains(strings.ToLower(field), "middleware") || strings.Contains(field, "option") { // at the wrong place, or misspelled
 			c.rejectf("the field %s may limit access and is not supported: correct or remove it", field)

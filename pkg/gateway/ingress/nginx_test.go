@@ -73,7 +73,7 @@ func TestClassNginxBehavesLikeIngressNginx(t *testing.T) {
 			event => cors-allow-origin: "`},
 		"a login of the controller is reported":      {ingressWith("nginx", "n/enable-global-auth: 'true'"), `event => enable-global-auth`},
 		"limits of the controller of F5 stay closed": {ingressWith("nginx", "nginx.org/basic-auth-secret: users, nginx.org/rewrites: x"), "GET / => status 503\nevent => basic-auth-secret | nginx.org/rewrites"},
-		"limits with the old prefix are reported":    {ingressWith("nginx", "ingress.kubernetes.io/auth-type: basic, ingress.kubernetes.io/ssl-redirect: 'true'"), "GET / => web got\nevent => auth-type | !ssl-redirect"},
+		"limits with the old prefix close a site":    {ingressWith("nginx", "ingress.kubernetes.io/auth-type: basic, ingress.kubernetes.io/ssl-redirect: 'true'"), "GET / => status 503\nevent => auth-type | !ssl-redirect"},
 		"an invalid path of a protected Ingress stays closed": {ingressWith("nginx", "n/use-regex: 'true', n/whitelist-source-range: 10.0.0.1", "Specific /admin/(?!x) web") + ingressWith("nginx", ""), `
 			GET /admin/a => status 503
 			GET /a => status 200

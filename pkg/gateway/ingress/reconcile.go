@@ -125,6 +125,7 @@ func (r *reconciler) compile(ctx context.Context, s source, class class) (*docum
 	}
 	found.traefik, found.sharing = r.traefikObjects(ctx, s.key(), &err), r.sharingWith(s)
 	found.servesNginx = r.servesNginx(s)
+	found.closed = r.currentSettings().closed
 	c := newCompiler(s.Ingress, class, found)
 	c.compileSource(s)
 	if tooLarge := c.set.AddRoute(c.route); tooLarge != nil {

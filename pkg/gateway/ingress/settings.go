@@ -20,6 +20,7 @@ import (
 type settings struct {
 	http, https    routing.PortSettings
 	crossNamespace bool
+	closed         map[string]string // why listeners answer with the status 503, by their names
 	// certificates are the keys of valid Secrets. One of them can be defaultCertificate.
 	certificates       []string
 	defaultCertificate string
@@ -69,7 +70,30 @@ func (o origins) addChartConfig(s *settings, c *apis.HelmChartConfig) {
 	v := layers.Settings()
 	s.http, s.https, s.crossNamespace = v.Web, v.WebSecure, v.AllowCrossNamespace
 	report := routing.Report{Kind: apis.HelmChartConfigKind, Namespace: c.Namespace, Name: c.Name, Failing: len(v.LostLimits) > 0, Problems: slices.Concat(v.LostLimits, v.Lost)}
+	if o.onlyRedirects(v.Web) {
+		v.ClosesWeb = nil
+	}
+	s.closed = map[string]string{}
+	for _, port := range []struct {
+		listener string
+		names    []string
+	}{{listenerHTTPS, v.ClosesWebSecure}, {listenerHTTP, v.ClosesWeb}} {
+		if len(port.names) > 0 {
+			s.closed[port.listener] = fmt.Sprintf("kelp cannot apply %s of the HelmChartConfig %s/%s", strings.Join(port.names, ", "), c.Namespace, c.Name)
+			report.Problems = slices.Insert(report.Problems, 0, closedProblem(port.listener, s.closed[port.listener]))
+		}
+	}
 	o.addCertificates(s, report, v.DefaultCertificate, v.Certificates)
+}
+
+// onlyRedirects reports whether no request on the port for HTTP reaches a site. That of a proxy can.
+func (o origins) onlyRedirects(web routing.PortSettings) bool {
+	hasProxies := web.UnknownProxies || len(web.TrustedProxies) > 0 || len(o.config.TrustedProxies) > 0
+	return (web.RedirectToHTTPS || o.config.RedirectToHTTPS) && !hasProxies
+}
+
+func closedProblem(listener, reason string) string {
+	return fmt.Sprintf("all requests with %s get the status 503: %s", strings.ToUpper(listener), reason)
 }
 
 func (o origins) addStore(s *settings, store *traefik.TLSStore) {

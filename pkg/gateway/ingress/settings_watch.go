@@ -2,7 +2,9 @@ package ingress
 
 import (
 	"context"
+	"maps"
 
+	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
@@ -39,6 +41,9 @@ func (r *reconciler) updateSettings(ctx context.Context) (err error) {
 		for _, object := range list {
 			r.queue.Add(object)
 		}
+	}
+	if !maps.Equal(old.closed, now.closed) {
+		r.addAll(func(*networkingv1.Ingress) {})
 	}
 	if old.crossNamespace != now.crossNamespace {
 		r.permissionsChanged()

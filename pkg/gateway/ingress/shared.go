@@ -103,7 +103,7 @@ func (c *compiler) trusts(other *networkingv1.Ingress, setting, host string) boo
 // limitsOf returns the steps with which the server-snippet of another Ingress rejects requests. Its
 // locations that answer by themselves are rules of the host already.
 func (c *compiler) limitsOf(other *networkingv1.Ingress) []routing.Step {
-	s, own := snippet.Translate(other.Annotations[nginxPrefix+serverSnippet], snippet.Options{Strict: true}), newCompiler(other, c.class, objects{})
+	s, own := snippet.Translate(other.Annotations[nginxPrefix+serverSnippet], snippet.Options{}), newCompiler(other, c.class, objects{})
 	rejecting := func(steps []routing.Step) []routing.Step {
 		// What remains answers under a condition, or with an error.
 		return slices.DeleteFunc(steps, func(s routing.Step) bool {

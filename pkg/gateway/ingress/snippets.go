@@ -17,12 +17,12 @@ import (
 func (c *compiler) readSnippets() (all snippet.Scope) {
 	onePath := !slices.ContainsFunc(c.in.Spec.Rules, func(r networkingv1.IngressRule) bool { return !onlyRoot(r) })
 	for _, name := range []string{"server-snippet", "configuration-snippet"} {
-		s := snippet.Translate(c.nginx(name), snippet.Options{OnePath: onePath, Strict: c.class.is(nginxClass)})
+		s := snippet.Translate(c.nginx(name), snippet.Options{OnePath: onePath})
 		for _, p := range s.Problems {
 			c.problemf("%s: %s", name, p)
 		}
 		if s.Closed != nil {
-			c.rejectf("%s: %s", name, s.Closed)
+			c.closef("%s: %s", name, s.Closed)
 		}
 		all.Response, all.Rewrite, all.Request = slices.Concat(s.Response, all.Response), append(all.Rewrite, s.Rewrite...), append(all.Request, s.Request...)
 		if len(s.Access) > 0 { // as in nginx, those of the inner block replace the others
@@ -36,6 +36,9 @@ func (c *compiler) readSnippets() (all snippet.Scope) {
 		for _, l := range s.Locations {
 			if len(l.FromAuth) > 0 {
 				l.Closed = errors.New("auth_request_set is not supported in a location")
+			}
+			if l.Closed != nil {
+				c.closures = append(c.closures, closure{l.Closed.Error(), nginxPrefix + name})
 			}
 			if l.Closed != nil || l.Answers() {
 				c.locations = append(c.locations, c.ruleOf(l))

@@ -69,6 +69,10 @@ func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	recorder.SetRoute(m.Route.Metrics)
+	if settings.Closed && !m.OnlyChallenges() {
+		rule.Reject(recorder, http.StatusServiceUnavailable, routing.InvalidRoute)
+		return
+	}
 	if p.accessLog != nil {
 		r = r.WithContext(backend.ReportEndpoint(r.Context(), &recorder.Endpoint))
 	}

@@ -75,7 +75,7 @@ func (p *port) passThrough(hello *tls.ClientHelloInfo, s *snapshot, host *table.
 	}
 	start := accepted.start
 	accepted.start, accepted.decided = nil, true
-	if host == nil || host.Stream == nil || hello.ServerName == "" {
+	if host == nil || host.Stream == nil || hello.ServerName == "" || s.settings[p.number].Closed {
 		t := s.table.Port(p.number)
 		rejected := t != nil && !t.ServesHTTP(host)
 		if rejected {

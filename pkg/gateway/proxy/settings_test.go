@@ -73,3 +73,29 @@ func TestDefaultCertificateServesNamesWithoutAnother(t *testing.T) {
 		})
 	}
 }
+
+func TestClosedPortServesOnlySolversOfChallenges(t *testing.T) {
+	t.Parallel()
+	f := start(t)
+	f.service("web", backendFor(t, echo))
+	f.route("web", prefix("/", "web"), prefix(challengePrefix+"solved", "web"))
+	f.documents.Update(document(routing.KindListener, "http", routing.Listener{
+		Parent: "Ingress", Name: "http", Port: f.http, PublicPort: 80, Protocol: routing.HTTP, Settings: &routing.PortSettings{Closed: true},
+	}))
+	for _, c := range []struct {
+		path   string
+		status int
+	}{{"/", 503}, {challengePrefix + "solved", 200}, {challengePrefix + "other", 503}} {
+		f.eventually(fmt.Sprint(c.path, " gets ", c.status), func() error {
+			response, err := isolated.Transport.RoundTrip(request(t, "GET", f.url(f.http, c.path), ""))
+			if err != nil {
+				return err
+			}
+			defer response.Body.Close()
+			if response.StatusCode != c.status {
+				return fmt.Errorf("got %d", response.StatusCode)
+			}
+			return nil
+		})
+	}
+}

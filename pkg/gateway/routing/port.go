@@ -10,6 +10,8 @@ type PortSettings struct {
 	TemporaryRedirect bool `json:"temporaryRedirect,omitempty"`
 	// UnknownProxies makes that redirect, and nothing else, accept X-Forwarded-Proto from any address.
 	UnknownProxies bool `json:"unknownProxies,omitempty"`
+	// Closed answers all other requests with the status 503, except for ACME challenges.
+	Closed bool `json:"closed,omitempty"`
 	// TrustedProxies and ProxyProtocol add to the arguments of the pods.
 	TrustedProxies []netip.Prefix `json:"trustedProxies,omitempty"`
 	ProxyProtocol  []netip.Prefix `json:"proxyProtocol,omitempty"`

@@ -34,6 +34,11 @@ var sites = []Claim{
 		Name:  "TestWordPressStaysOnline",
 		Files: []string{"examples/wordpress.yaml", "tests/stand-ins/wordpress", "tests/internal/scenario/wordpress_api.go"},
 	},
+	{
+		Name:    "TestReleaseIsNotUpgradedWhileSitesWouldClose",
+		Files:   []string{"pkg/gateway/ingress/closing.go", "pkg/server/rehearse_sites.go"},
+		Command: "make test-upgrades",
+	},
 	{Name: "TestLoadBalancerPortConflicts", Packages: []string{"pkg/addons/servicelb", "pkg/internal/sockets"}},
 	{Name: "TestSourceRangesHoldAtNodePorts", Packages: []string{"pkg/node/proxy"}},
 	{

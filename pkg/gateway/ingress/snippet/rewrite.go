@@ -91,7 +91,7 @@ func (s *Snippet) rewrite(args []string, into *Scope, when *routing.Condition) e
 	}
 	step, err := Rewrite(args[0], args[1], flag)
 	if err == nil {
-		step.When.And, step.Optional = when, when == nil || !s.options.Strict
+		step.When.And, step.Optional = when, when == nil
 		into.Rewrite = append(into.Rewrite, step)
 	}
 	return err

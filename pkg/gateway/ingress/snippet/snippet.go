@@ -34,8 +34,6 @@ type Access struct {
 type Options struct {
 	// OnePath is set if it has only the path /, so a rewritten path cannot lead to another one.
 	OnePath bool
-	// Strict counts a rewrite that redirects under a condition, such as to a login, as a limit of access.
-	Strict bool
 }
 
 // Snippet is a translated snippet.
@@ -78,7 +76,7 @@ func (s *Snippet) translate(list []directive, into *Scope, when *routing.Conditi
 	for _, d := range list {
 		switch err := s.directive(d, into, when); {
 		case err == nil:
-		case d.limitsAccess() || s.options.Strict && d.redirects(when != nil):
+		case d.limitsAccess() || d.redirects(when != nil):
 			into.Closed = cmp.Or(into.Closed, fmt.Errorf("%s may limit access: %w", d.name, err))
 		default:
 			s.Problems = append(s.Problems, fmt.Sprintf("%s has no effect: %s", d.name, err))
@@ -91,7 +89,7 @@ func (d directive) limitsAccess() bool {
 	return limitsAccess.MatchString(d.name) && !harmless || slices.ContainsFunc(d.block, directive.limitsAccess)
 }
 
-// redirects reports whether the directive is, or contains, a rewrite that redirects under a condition.
+// redirects reports whether the directive is, or contains, a rewrite that redirects under a condition, such as to a login.
 func (d directive) redirects(conditional bool) bool {
 	if d.name == "rewrite" && len(d.args) >= 2 {
 		return conditional && isRedirect(d.args[1], d.args[len(d.args)-1])

@@ -59,6 +59,9 @@ func (m *Match) Serve(w http.ResponseWriter, r *http.Request) {
 	m.Route.handlers[m.rule].Serve(w, r, m)
 }
 
+// OnlyChallenges reports whether the rule of the match only answers an ACME server.
+func (m *Match) OnlyChallenges() bool { return m.Route.Rules[m.rule].OnlyChallenges() }
+
 // Table contains what the gateway serves.
 type Table struct{ ports map[int32]*Port }
 

@@ -69,7 +69,7 @@ var rules = []rule{
 	{pattern: `ingressclass.isdefaultclass|` + providers + `.ingressclass`, advice: "the gateway also serves routes without a class: give the others a class, and remove the value", limitsAccess: true},
 	{pattern: `experimental.(local)?plugins`, advice: "for plugins, " + traefik.RunReal, limitsAccess: true},
 	{pattern: standard + `(forwardedheaders|proxyprotocol)`, advice: "list the CIDRs of your proxies in trustedIPs, because kelp never trusts all clients", limitsAccess: true},
-	{pattern: standard + `(http.)?middlewares`, advice: "requests do not pass these Middlewares: name them in each route instead, or " + traefik.RunReal, limitsAccess: true},
+	{pattern: standard + `(http.)?middlewares`, advice: "name them in each route instead, and remove the value, or " + traefik.RunReal, limitsAccess: true},
 	{pattern: standard + `asdefault`, advice: "routes without entry points serve HTTP and HTTPS: set gateway.redirectToHTTPS instead", limitsAccess: true},
 	{pattern: `service.((spec.)?loadbalancerip|annotations.[^=]*/(loadbalancerips|ips|lb-ipam-ips))`, advice: oneAddress, limitsAccess: true},
 	{pattern: `service|` + standard + `(expose|exposedport|hostport|hostip|nodeport|address)|entrypoints.(web|websecure)=false`, advice: allAddresses, limitsAccess: true},

@@ -20,6 +20,8 @@ type Settings struct {
 	// LostLimits describes the values without effect that may limit access, and Lost the other ones that
 	// a user would miss.
 	LostLimits, Lost []string
+	// ClosesWeb and ClosesWebSecure name the values because of which the ports are closed.
+	ClosesWeb, ClosesWebSecure []string
 }
 
 // Settings returns the meaning of the values.
@@ -30,6 +32,8 @@ func (l *Layers) Settings() Settings {
 			ignored = append(ignored, o)
 		}
 	}
+	s.ClosesWeb, s.ClosesWebSecure = closingOptions(ignored)
+	s.Web.Closed, s.WebSecure.Closed = len(s.ClosesWeb) > 0, len(s.ClosesWebSecure) > 0
 	s.LostLimits, s.Lost = describe(ignored)
 	s.LostLimits = slices.Concat(l.unreadable, s.LostLimits)
 	return s

@@ -79,3 +79,34 @@ func TestLaterValuesReplaceEarlierOnes(t *testing.T) {
 		t.Errorf("got %+v", s)
 	}
 }
+
+func TestOnlyMiddlewaresSourceRangesAndClientCertificatesClosePorts(t *testing.T) {
+	t.Parallel()
+	const required = "clientAuth: {secretNames: [ca], clientAuthType: RequireAndVerifyClientCert}"
+	for _, c := range []struct {
+		values         string
+		web, webSecure bool
+	}{
+		{"ports: {web: {middlewares: [a]}}", true, false},
+		{"ports: {websecure: {http: {middlewares: [a]}}}", false, true},
+		{"additionalArguments: [--entryPoints.websecure.http.middlewares=a@file]", false, true},
+		{"env: [{name: TRAEFIK_ENTRYPOINTS_WEB_HTTP_MIDDLEWARES, valueFrom: {}}]", true, false},
+		{"service: {loadBalancerSourceRanges: [10.0.0.0/8]}", true, true},
+		{"service: {spec: {loadBalancerSourceRanges: [10.0.0.0/8]}}", true, true},
+		{"tlsOptions: {default: {" + required + "}}", false, true},
+		{"tlsOptions: {default: {clientAuth: {secretNames: [ca]}}}", false, true},
+		{"{tlsOptions: {staff: {" + required + "}}, ports: {websecure: {tls: {options: kube-system-staff@kubernetescrd}}}}", false, true},
+
+		{values: "tlsOptions: {staff: {" + required + "}}"},
+		{values: "tlsOptions: {default: {clientAuth: {secretNames: [ca], clientAuthType: VerifyClientCertIfGiven}}}"},
+		{values: "tlsOptions: {default: {sniStrict: true, minVersion: VersionTLS13, clientAuth: {}}}"},
+		{values: "service: {type: ClusterIP, loadBalancerSourceRanges: [], spec: {loadBalancerSourceRanges: [0.0.0.0/0, '::/0']}}"},
+		{values: "ports: {web: {middlewares: [], forwardedHeaders: {insecure: true}}, tunnel: {middlewares: [a]}}"},
+		{values: "{experimental: {plugins: {geo: {version: v1}}}, loginOfTheFuture: true}"},
+		{values: "a: [b"},
+	} {
+		if s := settingsOf(c.values); s.Web.Closed != c.web || s.WebSecure.Closed != c.webSecure {
+			t.Errorf("%s closes web: %t, and websecure: %t", c.values, s.Web.Closed, s.WebSecure.Closed)
+		}
+	}
+}
