@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
 
 // content is the result of parsing a part.
@@ -99,6 +102,13 @@ func (p part) parse() (*unstructured.Unstructured, error) {
 	fields := map[string]any{}
 	if err := yaml.UnmarshalStrict(text, &fields); err != nil {
 		return nil, p.explain(err)
+	}
+	// A line that is indented with no-break spaces becomes a key of the document. A List would lose that
+	// item without an error, and its object would be pruned.
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		if err := textfile.CheckPasted(key); err != nil {
+			return nil, fmt.Errorf("in a key or its indentation: %w", err)
+		}
 	}
 	return &unstructured.Unstructured{Object: fields}, nil
 }

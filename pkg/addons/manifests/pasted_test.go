@@ -9,8 +9,10 @@ func TestParseRejectsOrReadsPastedManifests(t *testing.T) {
 	t.Parallel()
 	const head = "# a comment\napiVersion: v1\nkind: ConfigMap\nmetadata:\n"
 	for text, want := range map[string]string{
-		head + "\tname: a\n":                           "line 5: found character that cannot start any token",
-		head + "\u00a0\u00a0name: a\n":                 "missing metadata.name",
+		head + "\tname: a\n":                            "line 5: found character that cannot start any token",
+		head + "\u00a0\u00a0name: a\n":                  "invisible character (U+00A0)",
+		head + "  name: a\ndata:\n\u00a0\u00a0key: b\n": "invisible character (U+00A0)",
+		"apiVersion: v1\nkind: List\nitems:\n  - {apiVersion: v1, kind: Namespace, metadata: {name: a}}\n\u00a0\u00a0- kind: Namespace\n": "invisible character (U+00A0)",
 		"```yaml\n" + head + "  name: a\n```\n":        "found character that cannot start any token",
 		head + "  name: a\ndata:\n  text: “quoted”\n":  "",
 		head + "  name: a\ndata:\n  md: |\n    ```\n":  "",

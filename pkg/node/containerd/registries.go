@@ -45,7 +45,23 @@ func ParseRegistries(file string, data []byte) (registries.Registry, error) {
 	if err := yaml.Unmarshal(data, &doc); err != nil {
 		return reg, fmt.Errorf("%s: %w", file, err)
 	}
+	if err := checkPasted(file, &doc); err != nil {
+		return reg, err
+	}
 	return reg, errors.Join(checkRegistries(file, &doc, reg)...)
+}
+
+// checkPasted checks the keys and values below a node. In straight quotes, they can contain anything.
+func checkPasted(file string, n *yaml.Node) error {
+	if err := textfile.CheckPasted(n.Value); err != nil && n.Style == 0 {
+		return fmt.Errorf("%s:%d: %w", file, n.Line, err)
+	}
+	for _, child := range n.Content {
+		if err := checkPasted(file, child); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // locate splits the decoder's error into one error per line of the file.

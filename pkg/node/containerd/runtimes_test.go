@@ -34,8 +34,11 @@ func TestDefaultRuntimeIsFoundWhereItsInstallerPutsIt(t *testing.T) {
 func TestMistakesOfPastedRegistriesAreNamed(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"mirrors:\n\tdocker.io: {}\n":                          "r.yaml:2: found character that cannot start any token",
-		"mirrors: {}\n---\nconfigs: {a.example: {auth: {}}}\n": "r.yaml:2: unexpected second YAML document",
+		"mirrors:\n\tdocker.io: {}\n":                                  "r.yaml:2: found character that cannot start any token",
+		"configs:\n  a.example:\n    auth: {password: “x”}\n":          "r.yaml:3: found typographic quotes",
+		"configs:\n  a.example:\n    auth:\n      password: x\u00a0\n": "r.yaml:4: found an invisible character (U+00A0)",
+		"mirrors:\n  \u00a0docker.io: {}\n":                            "r.yaml:2: found an invisible character (U+00A0)",
+		"mirrors: {}\n---\nconfigs: {a.example: {auth: {}}}\n":         "r.yaml:2: unexpected second YAML document",
 	} {
 		if _, err := ParseRegistries("r.yaml", []byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
