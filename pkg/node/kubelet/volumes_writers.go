@@ -34,8 +34,8 @@ type containerSource interface {
 	ContainerStatus(ctx context.Context, id string, verbose bool) (*cri.ContainerStatusResponse, error)
 }
 
-// writers keeps a pod from a volume while a predecessor can write to it. A pod waits only for pods that already
-// have the volume and are going away, so pods never wait for each other.
+// writers keeps a pod from a volume while a predecessor can write to it. A pod waits only for pods that are
+// going away, so pods never wait for each other.
 type writers struct {
 	// Both are set before the kubelet mounts anything.
 	pods    podSource
@@ -119,9 +119,15 @@ func (w *writers) findPredecessor(ctx context.Context, spec *volume.Spec, pod *c
 	}
 	stays := map[types.UID]bool{pod.UID: true}
 	for _, other := range w.pods.GetPods() {
-		if other.DeletionTimestamp == nil && !podclaims.Replaces(pod, other.UID) {
-			stays[other.UID] = true
+		if other.DeletionTimestamp != nil {
+			continue
 		}
+		// Until its deletion arrives, the kubelet also restarts the containers of a pod that is being replaced.
+		writes := len(writingContainers(other, spec.PersistentVolume)) > 0
+		if writes && podclaims.Replaces(pod, other.UID) && w.pods.PodCouldHaveRunningContainers(other) {
+			return other.Name, nil
+		}
+		stays[other.UID] = true
 	}
 	// A pod that is deleted during its start, for example while it pulls an image, still starts its containers.
 	for _, uid := range slices.Sorted(maps.Keys(holders)) {

@@ -75,6 +75,11 @@ func newMachine(t *testing.T) *machine {
 
 func (m *machine) restartKubelet() { m.writers = &writers{pods: m, runtime: m} }
 
+func (m *machine) delayDeletion() {
+	m.old.DeletionTimestamp = nil
+	m.next.Annotations = map[string]string{podclaims.Predecessors: "other,old"}
+}
+
 func (m *machine) run(pod, name string) {
 	m.containers = append(m.containers, &cri.Container{
 		Id: name, Metadata: &cri.ContainerMetadata{Name: name}, State: cri.ContainerState_CONTAINER_RUNNING,
@@ -125,22 +130,21 @@ func TestPodWaitsOnlyForPredecessorThatCanWrite(t *testing.T) {
 		change func(*machine)
 		waits  bool
 	}{
-		"a terminating pod":                  {func(*machine) {}, true},
-		"a pod that stays":                   {func(m *machine) { m.old.DeletionTimestamp = nil }, false},
-		"a forced deletion":                  {func(m *machine) { m.pods = m.pods[1:] }, true},
-		"a forced deletion before a restart": {func(m *machine) { m.pods = m.pods[1:]; m.restartKubelet() }, true},
-		"a deletion that is late": {func(m *machine) {
-			m.old.DeletionTimestamp = nil
-			m.next.Annotations = map[string]string{podclaims.Predecessors: "other,old"}
-		}, true},
-		"only a container without the volume runs": {(*machine).stopDatabase, false},
-		"the same after a restart":                 {func(m *machine) { m.stopDatabase(); m.restartKubelet() }, false},
-		"a pod that is still starting":             {func(m *machine) { m.containers = nil }, true},
-		"a pod that has ended before its start":    {func(m *machine) { m.containers, m.ended = nil, []types.UID{"old"} }, false},
-		"a restart":                                {afterRestartAt(mountedAt), true},
-		"a subPath":                                {afterRestartAt("/var/lib/kubelet/pods/old/volume-subpaths/pvc-1/db/0"), true},
-		"a volume of the type hostPath":            {afterRestartAt(storedAt), true},
-		"another volume":                           {afterRestartAt(mountedAt + "0"), false},
+		"a terminating pod":                         {func(*machine) {}, true},
+		"a pod that stays":                          {func(m *machine) { m.old.DeletionTimestamp = nil }, false},
+		"a forced deletion":                         {func(m *machine) { m.pods = m.pods[1:] }, true},
+		"a forced deletion before a restart":        {func(m *machine) { m.pods = m.pods[1:]; m.restartKubelet() }, true},
+		"a deletion that is late":                   {(*machine).delayDeletion, true},
+		"the same, between two runs of a container": {func(m *machine) { m.delayDeletion(); m.stopDatabase() }, true},
+		"an evicted pod, which nobody deletes":      {func(m *machine) { m.delayDeletion(); m.stopDatabase(); m.ended = []types.UID{"old"} }, false},
+		"only a container without the volume runs":  {(*machine).stopDatabase, false},
+		"the same after a restart":                  {func(m *machine) { m.stopDatabase(); m.restartKubelet() }, false},
+		"a pod that is still starting":              {func(m *machine) { m.containers = nil }, true},
+		"a pod that has ended before its start":     {func(m *machine) { m.containers, m.ended = nil, []types.UID{"old"} }, false},
+		"a restart":                                 {afterRestartAt(mountedAt), true},
+		"a subPath":                                 {afterRestartAt("/var/lib/kubelet/pods/old/volume-subpaths/pvc-1/db/0"), true},
+		"a volume of the type hostPath":             {afterRestartAt(storedAt), true},
+		"another volume":                            {afterRestartAt(mountedAt + "0"), false},
 		"a container that was never started": {func(m *machine) {
 			m.containers[0].State, m.ended = cri.ContainerState_CONTAINER_CREATED, []types.UID{"old"}
 		}, false},
