@@ -63,6 +63,11 @@ func (c *Cluster) arrange(ctx context.Context, found Found, plans []Plan, l layo
 		}
 	}
 	c.checkRoom(ctx, found, plans, func(claim string) bool { return l.spares(claim) || groups.With(claim) != nil })
+	for i, p := range plans {
+		for _, m := range p.Moves {
+			plans[i].transfer.Then = append(plans[i].transfer.Then, m.NextMove)
+		}
+	}
 	return nil
 }
 
