@@ -22,8 +22,9 @@ import (
 )
 
 const (
-	claimKind  = "PersistentVolumeClaim"
-	volumeKind = "PersistentVolume"
+	claimKind      = "PersistentVolumeClaim"
+	volumeKind     = "PersistentVolume"
+	definitionKind = "CustomResourceDefinition"
 
 	// The annotations with which Helm marks the objects of a release.
 	releaseNameAnnotation      = "meta.helm.sh/release-name"
@@ -134,8 +135,8 @@ func (s *holderSearch) add(ctx context.Context, refs []Ref) error {
 			return fmt.Errorf("read %s: %w", r, err)
 		}
 		next := s.containersOf(o)
-		if strings.Contains(r.Group, ".") {
-			next = append(next, Ref{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition", Name: mapping.Resource.GroupResource().String()})
+		if strings.Contains(r.Group, ".") && r.Kind != definitionKind {
+			next = append(next, Ref{Group: "apiextensions.k8s.io", Kind: definitionKind, Name: mapping.Resource.GroupResource().String()})
 		}
 		if err := s.add(ctx, next); err != nil {
 			return err
