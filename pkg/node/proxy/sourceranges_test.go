@@ -65,7 +65,7 @@ func TestNodePortsGetTheSourceRangesOfTheirService(t *testing.T) {
 	rules := newTracked()
 	r := newSourceRanges(rules)
 	r.configure(true, addrs("10.0.0.1"))
-	db := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "db"}, Spec: corev1.ServiceSpec{
+	db := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}, Spec: corev1.ServiceSpec{
 		Type: corev1.ServiceTypeLoadBalancer, ClusterIP: "10.43.0.5", Ports: []corev1.ServicePort{{Port: 5432, NodePort: 30432, Protocol: corev1.ProtocolTCP}},
 	}}
 	change := func(edit func(*corev1.Service)) {
@@ -76,7 +76,7 @@ func TestNodePortsGetTheSourceRangesOfTheirService(t *testing.T) {
 	}
 	pod := func(address string) *discoveryv1.EndpointSlice {
 		return &discoveryv1.EndpointSlice{
-			ObjectMeta: metav1.ObjectMeta{Name: "db-1", Labels: map[string]string{discoveryv1.LabelServiceName: "db"}}, AddressType: discoveryv1.AddressTypeIPv4,
+			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db-1", Labels: map[string]string{discoveryv1.LabelServiceName: "db"}}, AddressType: discoveryv1.AddressTypeIPv4,
 			Endpoints: []discoveryv1.Endpoint{{Addresses: []string{address}}},
 			Ports:     []discoveryv1.EndpointPort{{Name: new(""), Port: new(int32(1)), Protocol: new(corev1.ProtocolTCP)}},
 		}
