@@ -13,17 +13,9 @@ import (
 
 // The rehearsal stops an upgrade from format 7 for as long as a site would close.
 func TestReleaseIsNotUpgradedWhileSitesWouldClose(t *testing.T) {
-	eachReleaseSince(t, 7, func(t *testing.T, r release) {
-		if r.format == 7 {
-			checkRehearsalNamesSites(t, r)
-		}
-	})
-}
-
-func checkRehearsalNamesSites(t *testing.T, r release) {
 	scenario.NeedHosts(t, 1)
 	const annotation = "nginx.ingress.kubernetes.io/whitelist-source-range"
-	s := r.boot(t, "sites-"+r.commit, "server", "")
+	s := release{format: 7, commit: "da8414d7"}.boot(t, "closing", "server", "")
 	s.MustStartKelp(t)
 	s.AwaitGateway(t)
 	s.MakeNamespace(t, "gateway")
