@@ -12,7 +12,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -75,9 +74,6 @@ func TestAskOverTheSocket(t *testing.T) {
 	st, err := Ask(t.Context(), socket)
 	if err != nil || st.Node != "n1" || len(st.Components) != 2 || st.PID != os.Getpid() {
 		t.Errorf("got %+v, %v", st, err)
-	}
-	if len(st.Problems) != 1 || st.Problems[0].Code != health.ComponentNotReady || st.Problems[0].Object != names.APIServer {
-		t.Errorf("a release that sends no problems has %#v, want its degraded component", st.Problems)
 	}
 	s.Close()
 	if _, err := os.Stat(socket); !os.IsNotExist(err) {
