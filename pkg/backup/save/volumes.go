@@ -29,7 +29,8 @@ func saveVolumes(ctx context.Context, from Source, r Request) (_ *snapshotfile.V
 	name := store.ObjectName(r.fileName(from))
 	to, err := from.VolumeLocation(limited, from.kube)
 	if err == nil {
-		set, err = volumes.NewClient(documents).Backup(limited, volumes.BackupRequest{Name: name, To: to}, r.Progress)
+		request := volumes.BackupRequest{Name: name, To: to, Scheduled: r.Reason == store.Scheduled}
+		set, err = volumes.NewClient(documents).Backup(limited, request, r.Progress)
 	}
 	if err != nil && limited.Err() != nil {
 		set, err = volumesSoFar(ctx, documents, from.kubeconfig(), name, r.volumesTimeout.Round(time.Second))

@@ -56,6 +56,8 @@ type Backup struct {
 	Stamp descent.Stamp `json:"stamp,omitempty"`
 	// Shrunk is set if the backup lacks most of the data of an earlier backup that no other backup superseded.
 	Shrunk bool `json:"shrunk,omitempty"`
+	// Scheduled is set if no person has asked for the backup.
+	Scheduled bool `json:"scheduled,omitempty"`
 	// Released is set if a person has accepted the loss of its data.
 	Released bool `json:"released,omitempty"`
 	Marks

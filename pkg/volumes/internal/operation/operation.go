@@ -130,6 +130,8 @@ type BackupRequest struct {
 	// Claims limits the set to these claims, as namespace/name, even if they are excluded.
 	Claims     []string `json:"claims,omitempty"`
 	Standalone bool     `json:"standalone,omitempty"`
+	// Scheduled is set if no person has asked for the set.
+	Scheduled bool `json:"scheduled,omitempty"`
 	// StartOver accepts a location that has lost all earlier backups.
 	StartOver bool `json:"startOver,omitempty"`
 }
