@@ -70,8 +70,8 @@ Examples:
 			Description: `Ends the problem volume-shrank. The last full backup then expires with its snapshot, or at once if
 that is gone.
 
-Also ends the problem volume-recreated. The former data of the claim then expires as usual, in the
-trash and in its backups.
+Also ends the problem volume-recreated. A claim that waits for its former data gets an empty volume.
+That data then expires as usual, in the trash and in its backups.
 
 Examples:
   # Confirm a cleanup, or a new installation
@@ -137,8 +137,9 @@ Examples:
 		}, {
 			Name: "undelete", Usage: "Bring the data of a volume back from the trash", ArgsUsage: "CLAIM",
 			Description: `Takes the newest data of the claim out of the trash, on the node that has it. A deleted claim is
-created again. If the claim exists, its pods are restarted and its current data goes to the trash,
-so a second undelete undoes the first. If a backup of the volume is newer, a terminal proposes that.
+created again, and a claim that waits for its former data gets it. If the claim has a volume, its
+pods are restarted and its current data goes to the trash, so a second undelete undoes the first.
+If a backup of the volume is newer, a terminal proposes that.
 
 Examples:
   # Undo the deletion of a claim, or a restore

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -22,7 +23,8 @@ func acceptLoss(ctx context.Context, v volumeCall) error {
 		v.warn("warning: " + silent.Error())
 	}
 	formers := found.FormerVolumes()[claim]
-	if err := confirm(v.cli, describeAcceptance(claim, formers)); err != nil {
+	pending := found.Pending(claim)
+	if err := confirm(v.cli, describeAcceptance(claim, formers, pending != nil)); err != nil {
 		return err
 	}
 	if len(formers) > 0 {
@@ -31,8 +33,14 @@ func acceptLoss(ctx context.Context, v volumeCall) error {
 		}
 		v.printf("The former data of %s expires as usual.", claim)
 	}
+	if pending != nil {
+		if err := v.cluster.StartEmpty(ctx, pending); err != nil {
+			return err
+		}
+		v.printf("Claim %s starts with an empty volume.", claim)
+	}
 	err = v.cluster.AcceptLoss(ctx, claim)
-	if errors.Is(err, volumes.ErrNoLoss) && len(formers) > 0 {
+	if errors.Is(err, volumes.ErrNoLoss) && (len(formers) > 0 || pending != nil) {
 		return nil
 	}
 	if err != nil {
@@ -42,18 +50,21 @@ func acceptLoss(ctx context.Context, v volumeCall) error {
 	return nil
 }
 
-// describeAcceptance says what kelp may delete after kelp volume accept.
-func describeAcceptance(claim string, formers []copies.Former) string {
+// describeAcceptance says what follows from kelp volume accept.
+func describeAcceptance(claim string, formers []copies.Former, isPending bool) string {
 	lines := []string{"This lets retention delete the last full backup of " + claim + ", and any backup with writes that are missing from the volume."}
 	for _, former := range formers {
-		if former.Kept && former.Kind != copies.Directory {
+		if former.Kind != copies.Directory || former.IsLeaving() {
 			lines = append(lines, "It also lets kelp delete "+former.String()+". If that data has already expired, kelp deletes it at once.")
 		}
+	}
+	if isPending {
+		lines = append(lines, "The claim gets an empty volume.")
 	}
 	return strings.Join(lines, "\n")
 }
 
-// extendExpiry corrects the dates of the entries that stay longer, because their claims were created again.
+// extendExpiry removes the dates of the entries that stay, because their claims were created again.
 func (v volumeCall) extendExpiry(ctx context.Context, entries []volumes.Deleted) {
 	if len(entries) == 0 {
 		return
@@ -67,8 +78,8 @@ func (v volumeCall) extendExpiry(ctx context.Context, entries []volumes.Deleted)
 	formers := found.FormerVolumes()
 	for i, d := range entries {
 		for _, former := range formers[d.Claim] {
-			if former.Kept && former.Entry.ID == d.ID && former.Until.After(d.Expires) {
-				entries[i].Expires = former.Until
+			if former.Entry.ID == d.ID {
+				entries[i].Expires = time.Time{}
 			}
 		}
 	}

@@ -26,10 +26,10 @@ var deletedListing = listing[volumes.Deleted]{
 			size = printable.Quantity(d.Bytes)
 		}
 		age, left := human.HumanDuration(time.Since(d.Deleted)), "never"
-		if d.Expendable() {
+		if !d.Expires.IsZero() {
 			left = "in " + human.HumanDuration(max(time.Until(d.Expires), 0))
 		}
-		if d.Expendable() && time.Now().After(d.Expires) {
+		if !d.Expires.IsZero() && time.Now().After(d.Expires) {
 			left = "pending" // it waits for a server's consent, or its node was off for a part of the time
 		}
 		reason := string(d.Reason)

@@ -235,7 +235,7 @@ func controllers(s *subsystems) []supervisor.Component {
 func addons(s *subsystems) []supervisor.Component {
 	lb := servicelb.New(s.config, servicelb.Options{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Servers: registry.RunningAPIServers})
 	dns := clusterdns.New(clusterdns.Options{Kubeconfig: s.kubeconfig, Nodes: s.nodes, Skipped: func() bool { return s.packaged.Skipped(coreDNS + ".yaml") }})
-	volumes := provision.New(provision.Options{Kubeconfig: s.kubeconfig, Servers: registry.RunningAPIServers})
+	volumes := provision.New(provision.Options{Kubeconfig: s.kubeconfig, Servers: registry.RunningAPIServers, Admit: s.admitClaim})
 	charts := helm.New(helmOptions(s))
 	return []supervisor.Component{
 		{

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup/store"
@@ -29,6 +31,7 @@ type volumeBackups struct {
 	worker   *volumenode.Worker
 	trash    *volumenode.Sweeper
 	endpoint *repository.Endpoint
+	known    *volumes.Memory
 }
 
 func newVolumeBackups(s *subsystems) volumeBackups {
@@ -40,7 +43,27 @@ func newVolumeBackups(s *subsystems) volumeBackups {
 	return volumeBackups{
 		stores: stores, catalogs: catalogs, worker: volumenode.NewWorker(volumenode.MachineOf(s.config), stores), trash: volumenode.NewSweeper(s.config),
 		endpoint: &repository.Endpoint{Documents: s.documents, Stores: stores, Identify: s.join.NodeFromCertificate},
+		known:    new(volumes.Memory),
 	}
+}
+
+// connectVolumes returns the volumes of the cluster with the current settings.
+func (s *subsystems) connectVolumes() (*volumes.Cluster, error) {
+	cluster, err := volumes.Connect(s.documents, s.kubeconfig)
+	if err != nil {
+		return nil, err
+	}
+	cluster.KeepDeleted = s.volumes.trash.Keep
+	return cluster, nil
+}
+
+// admitClaim returns an error while the provisioner must not give a claim an empty volume.
+func (s *subsystems) admitClaim(ctx context.Context, claim *corev1.PersistentVolumeClaim) error {
+	cluster, err := s.connectVolumes()
+	if err != nil {
+		return err
+	}
+	return cluster.Admit(ctx, claim, s.volumes.known)
 }
 
 // jobs returns the endpoint at which the leader reaches the workers of all machines.
@@ -55,8 +78,7 @@ func standbyEndpoint(s *subsystems) replica.Endpoint {
 
 // expiryEndpoint returns the pattern and the handler with which nodes ask before they empty their trash.
 func expiryEndpoint(s *subsystems) (string, http.Handler) {
-	connect := func() (*volumes.Cluster, error) { return volumes.Connect(s.documents, s.kubeconfig) }
-	return "POST " + volumedir.ExpiryPath, volumes.ExpiryEndpoint{Connect: connect, Identify: s.join.NodeFromCertificate, Paths: s.config.Paths()}
+	return "POST " + volumedir.ExpiryPath, volumes.ExpiryEndpoint{Connect: s.connectVolumes, Identify: s.join.NodeFromCertificate, Paths: s.config.Paths()}
 }
 
 func volumeJobs(s *subsystems) []supervisor.Component {
@@ -88,7 +110,10 @@ func volumeOperations(s *subsystems) []supervisor.Component {
 	return []supervisor.Component{{
 		Name: names.VolumeOperations, After: []string{names.APIServer},
 		Run: func(ctx context.Context) error {
-			return leader.Run(ctx, s.writingConfig(), leader.Options{Documents: s.documents, Nodes: s.nodes, Settings: s.snapshots.Settings, Failover: volumeFailover(s)})
+			return leader.Run(ctx, s.writingConfig(), leader.Options{
+				Documents: s.documents, Nodes: s.nodes, Settings: s.snapshots.Settings, Failover: volumeFailover(s),
+				KeepDeleted: s.volumes.trash.Keep, Known: s.volumes.known,
+			})
 		},
 	}}
 }

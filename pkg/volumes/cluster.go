@@ -34,6 +34,8 @@ type Cluster struct {
 	*Client
 	Kube kubernetes.Interface
 	Jobs job.Caller
+	// KeepDeleted returns the setting volumes.keepDeleted. If it is nil, the default applies.
+	KeepDeleted func() time.Duration
 	// epoch is that of this server. Only Open sets it, for those who show whether claims fail over.
 	epoch *fencing.Epoch
 }
@@ -68,7 +70,15 @@ func Open(cfg config.Config) (*Cluster, error) {
 		return nil, err
 	}
 	c.epoch = &epoch
+	c.KeepDeleted = func() time.Duration { return time.Duration(cfg.Volumes.KeepDeleted) }
 	return c, nil
+}
+
+func (c *Cluster) keepDeleted() time.Duration {
+	if c.KeepDeleted == nil {
+		return time.Duration(config.Default().Volumes.KeepDeleted)
+	}
+	return c.KeepDeleted()
 }
 
 // Close closes the connection to the datastore.

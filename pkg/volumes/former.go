@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -42,8 +41,8 @@ func (f Found) Silent() (silent []error) {
 	return silent
 }
 
-// Remembering returns the result of a search, in which each silent node has its answer from an earlier search.
-func (f Found) Remembering(earlier Found) Found {
+// remembering returns the result of a search, in which each silent node has its answer from an earlier search.
+func (f Found) remembering(earlier Found) Found {
 	f.facts.Nodes = maps.Clone(f.facts.Nodes)
 	for name, node := range f.facts.Nodes {
 		if node.Err != nil && !f.facts.Lost[name] {
@@ -60,19 +59,12 @@ func (f Found) Remembering(earlier Found) Found {
 // checkRecreated returns volumedir.ErrRecreated if the entry of a deleted claim stays because that claim has come
 // back. It returns another error if that depends on a node that does not respond.
 func (c *Cluster) checkRecreated(ctx context.Context, e volumedir.Entry) error {
-	if e.Shape.IsShortLived(e.Until) { // test clusters have thousands of these, so ask no node
-		all, err := c.Repositories.List(ctx)
-		backups := repository.BackupsOf(all, func(r repository.Record) bool { return r.Claim == e.Claim })
-		if err != nil || len(backups) == 0 {
-			return err
-		}
-	}
 	found, err := c.FindCopies(ctx, Search{Claim: e.Claim, OnlyTrash: true, Timeout: QuickTimeout})
 	if err != nil {
 		return err
 	}
 	for _, former := range found.FormerVolumes()[e.Claim] {
-		if former.Kept && former.Entry.ID == e.ID {
+		if former.Entry.ID == e.ID {
 			return fmt.Errorf("keep data of %s: %w", e.Claim, volumedir.ErrRecreated)
 		}
 	}
@@ -81,8 +73,7 @@ func (c *Cluster) checkRecreated(ctx context.Context, e volumedir.Entry) error {
 	if i < 0 {
 		return found.facts.Nodes[e.Shape.Node].Err
 	}
-	mayBeKept := !listed[i].Entry.IsEmpty() && listed[i].Entry.Age() < copies.KeepFormer
-	if mayBeKept && found.facts.ClaimsByName[e.Claim] == nil { // another trash can show that the claim has come back
+	if !listed[i].Entry.IsEmpty() && found.facts.ClaimsByName[e.Claim] == nil { // another trash can show that the claim has come back
 		return errors.Join(found.Silent()...)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/uuid"
 	storagehelpers "k8s.io/component-helpers/storage/volume"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -35,6 +37,13 @@ func (c *Cluster) planImport(ctx context.Context, r ImportRequest, show progress
 	case claim.Spec.VolumeMode != nil && *claim.Spec.VolumeMode == corev1.PersistentVolumeBlock:
 		return t, errors.New("the claim is for a block device")
 	case claim.Spec.VolumeName == "":
+		found, err := c.FindCopies(ctx, Search{Claim: r.Claim, OnlyTrash: true})
+		if err != nil {
+			return t, err
+		}
+		if found.StartOf(r.Claim).Waits() {
+			return c.importIntoWaiting(ctx, claim, r)
+		}
 		if claim, err = c.provisionFor(ctx, claim, r, show); err != nil {
 			return t, err
 		}
@@ -54,6 +63,16 @@ func (c *Cluster) planImport(ctx context.Context, r ImportRequest, show progress
 		return t, fmt.Errorf("kelp has not created PersistentVolume %s for it: %s", pv.Name, copyThroughPod)
 	}
 	return c.importInto(ctx, Volume{pv, claim}, r)
+}
+
+// importIntoWaiting returns the transfer for a claim that waits for its former data. The claim gets no empty volume
+// first, so it still waits if the import fails.
+func (c *Cluster) importIntoWaiting(ctx context.Context, claim *corev1.PersistentVolumeClaim, r ImportRequest) (operation.Transfer, error) {
+	r.Node = cmp.Or(r.Node, claim.Annotations[storagehelpers.AnnSelectedNode])
+	shape, err := c.shapeFor(ctx, claim, r)
+	volume := OwnVolumeName(uuid.NewUUID())
+	directory := volumedir.Name(volume, claim.Namespace, claim.Name)
+	return operation.Transfer{Claim: r.Claim, Volume: volume, Directory: directory, Shape: shape, Target: shape.Node}, err
 }
 
 // checkNameIsFree returns an error if a claim names the deleted volume of another claim. With that name,

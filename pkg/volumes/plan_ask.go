@@ -83,6 +83,7 @@ func (c *Cluster) askNodes(ctx context.Context, f Found, s Search) (Found, error
 		return Found{}, err
 	}
 	f.facts.Accepted = letGo.Volumes
+	f.facts.KeepDeleted = c.keepDeleted()
 	f.facts.Now = time.Now()
 	f.byClaim = copies.List(f.facts)
 	return f, ctx.Err()
@@ -129,10 +130,11 @@ func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts
 		return copies.Node{}, err
 	}
 	if s.OnlyTrash {
-		return copies.Node{Trash: entriesOf(node.Name, trash.Trash), Volumes: inventory.Volumes, Stamps: trash.Stamps}, nil
+		return copies.Node{Trash: entriesOf(node.Name, trash.Trash), Volumes: inventory.Volumes, Stamps: trash.Stamps, DiskAway: inventory.DiskAway}, nil
 	}
 	answer := copies.Node{Trash: entriesOf(node.Name, trash.Trash), Standbys: entriesOf(node.Name, trash.StandbyCopies), Volumes: inventory.Volumes, Disk: trash.Disk}
 	answer.Stamps = trash.Stamps
+	answer.DiskAway = inventory.DiskAway
 	var strays []string
 	for _, v := range inventory.Volumes {
 		name := filepath.Base(v.Path)

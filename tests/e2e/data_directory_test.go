@@ -35,6 +35,8 @@ func TestVolumeFollowsDataDirectory(t *testing.T) {
 	expectIn(t, s.MustShell(t, "! kelp volume restore data-postgres-0 2>&1"), "stopping its pods would delete data")
 	expectIn(t, db.Query(t, s, "select text from hidden"), "kept")
 	s.MustShell(t, "kelp kubectl delete statefulset/postgres pvc/data-postgres-0")
+	s.AwaitOutput(t, "kelp volume list --deleted -o name | wc -l", "1")
+	s.MustShell(t, "kelp volume purge data-postgres-0") // otherwise the next claim would wait for this data
 
 	s.Apply(t, strings.Replace(db.Manifest(), "mountPath: "+data, "mountPath: /elsewhere", 1))
 	s.AwaitDiagnosis(t, scenario.VolumesBack, "warning", "default/postgres writes to", data)

@@ -43,14 +43,14 @@ func checkClaimComesBackAsItWas(t *testing.T, s *scenario.Server) {
 		kelp kubectl -n keep apply --server-side --field-manager=helm -f -`
 	s.MustShell(t, fmt.Sprintf(apply, "one"))
 	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
-	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name | wc -l", "2")
+	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name | wc -l", "1")
 	s.MustShell(t, "kelp volume undelete keep/disk")
 	s.AwaitOutput(t, "kelp kubectl -n keep get pvc -l chart=one -o name", "persistentvolumeclaim/disk")
 	s.MustShell(t, fmt.Sprintf(apply, "two"))
 }
 
-// checkUndelete deletes a claim that has existed for a long time. The application creates it again, and kelp reports
-// that with the command that gets the data back from the trash.
+// checkUndelete deletes a claim that has existed for a long time. The application creates it again, and waits for
+// the command that gets the data back from the trash.
 func checkUndelete(t *testing.T, s *scenario.Server) {
 	volume := s.MustKubectl(t, "-n", "keep", "get", "pvc", "disk", "-o", "jsonpath={.spec.volumeName}")
 	s.MustShell(t, "kelp kubectl get pv "+volume+" -o yaml | grep backup.kelp.io/origin-created")
@@ -58,26 +58,37 @@ func checkUndelete(t *testing.T, s *scenario.Server) {
 	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
 	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name | wc -l", "1")
 	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "fifth"))
-	s.AwaitPod(t, "keep", "app=fifth", scenario.PodUp)
 	id := s.MustShell(t, "kelp volume list --deleted -n keep -o name")
 	undelete := "kelp volume undelete keep/disk --id " + id
-	s.AwaitDiagnosis(t, scenario.Soon, "warning", "keep/disk was created again without its former data", undelete)
+	s.AwaitEvent(t, "keep", "disk", undelete+"; to start empty: kelp volume accept keep/disk")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "keep/disk was created again, and waits for its former data", undelete)
 	s.AwaitOutput(t, `text=$(kelp status) && echo "$text" | grep -q -F '`+undelete+`'`, "")
-	s.MustShell(t, "kelp volume list --deleted keep/disk | grep -E 'in (29|30)d'")
+	s.AwaitOutput(t, "kelp kubectl -n keep get pvc disk -o jsonpath={.status.phase}", "Pending")
+	s.MustShell(t, "kelp volume list --deleted keep/disk | grep never")
 
 	s.MustShell(t, undelete)
 	s.AwaitPod(t, "keep", "app=fifth", 2*scenario.PodUp)
-	s.AwaitNoFinding(t, "warning", "keep/disk was created again")
+	s.AwaitNoFinding(t, "problem", "keep/disk was created again")
 	s.AwaitOutput(t, "kelp status | sed -n /volume-recreated/p", "")
 	if got := s.MustKubectl(t, "-n", "keep", "exec", "fifth", "--", "cat", "/data/file"); got != "precious" {
 		t.Errorf("the pod reads %q from the undeleted volume", got)
 	}
-	if got := s.MustShell(t, "kelp volume list --deleted keep/disk"); !strings.Contains(got, "replaced") {
-		t.Errorf("the trash lacks the replaced volume:\n%s", got)
-	}
 	checkClaimComesBackAsItWas(t, s)
+	checkAcceptedClaimStartsEmpty(t, s)
 	s.MustShell(t, "kelp volume purge keep/disk")
 	s.AwaitOutput(t, "kelp volume list --deleted -n keep -o name", "")
+}
+
+// checkAcceptedClaimStartsEmpty applies a claim directly after its deletion, while its data may not be in the trash yet.
+func checkAcceptedClaimStartsEmpty(t *testing.T, s *scenario.Server) {
+	s.MustKubectl(t, "-n", "keep", "delete", "pvc", "disk")
+	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "sixth"))
+	s.AwaitOutput(t, "kelp kubectl -n keep describe pvc disk | grep -o 'kelp volume accept keep/disk' | uniq", "kelp volume accept keep/disk")
+	s.MustShell(t, "kelp volume accept keep/disk")
+	s.AwaitPod(t, "keep", "app=sixth", scenario.PodUp)
+	s.MustKubectl(t, "-n", "keep", "exec", "sixth", "--", "sh", "-c", "test ! -e /data/file")
+	s.AwaitOutput(t, "kelp volume list --deleted -n keep | grep -c ' in [67]d'", "1")
+	s.AwaitOutput(t, "kelp status | sed -n /volume-recreated/p", "")
 }
 
 // checkPodWaitsForVolume moves the directory of a volume away while no pod uses it. The next pod has an

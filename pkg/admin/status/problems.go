@@ -41,7 +41,7 @@ func (c *Cluster) addFindings(machines evidence.Machines) {
 }
 
 func (n *Node) addFinding(f finding.Finding, r evidence.Report) {
-	if f.Code == health.VolumeRecreated { // the application writes into the empty volume until somebody acts
+	if f.Code == health.VolumeRecreated { // the application lacks its data until somebody acts
 		f.Cause = strings.Join(append([]string{f.Cause}, f.Next...), "; ")
 	}
 	text, _, _ := strings.Cut(f.Cause, "\n")

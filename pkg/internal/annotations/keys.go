@@ -33,10 +33,14 @@ var forUsers = []annotation{
 	{key: "kelp.io/serve-from", kinds: []string{"IngressClass"}},
 	{key: "kelp.io/serve-like", kinds: []string{"IngressClass"}},
 	{key: "kelp.io/standby", kinds: []string{"PersistentVolumeClaim"}},
+	{key: "kelp.io/start-empty", kinds: []string{"PersistentVolumeClaim"}},
 }
 
 // otherKeys are the labels for users, and the names that kelp sets itself.
 var otherKeys = []string{
+	"backup.kelp.io/awaits-data-on",
+	"backup.kelp.io/claim-owners",
+	"backup.kelp.io/filled",
 	"backup.kelp.io/former-nodes",
 	"backup.kelp.io/origin",
 	"backup.kelp.io/origin-created",

@@ -5,7 +5,8 @@
 //	       and trash   │
 //	backups ───────────┘
 //
-// FormerVolumes finds among these copies the data that a claim has lost because it was created again.
+// FormerVolumes finds among these copies the data that a claim lacks because it was created again, and StartOf
+// decides whether such a claim waits for that data.
 //
 // Its functions are pure. Package volumes collects the Facts, and acts on a Choice.
 package copies

@@ -22,6 +22,8 @@ type Facts struct {
 	ClaimsByName map[string]*corev1.PersistentVolumeClaim
 	// Accepted are the former volumes that a person has let go.
 	Accepted []Acceptance
+	// KeepDeleted is the setting volumes.keepDeleted.
+	KeepDeleted time.Duration
 
 	Repositories map[string]repository.Record
 	// GoneServers have left the cluster with the repositories on their disks.
@@ -46,6 +48,8 @@ type Node struct {
 	Trash    []job.Deleted
 	Standbys []job.Deleted
 	Volumes  []volumedir.Volume
+	// DiskAway is set if its disk is not mounted, so that these lists are incomplete.
+	DiskAway bool
 	// Stamps has the histories of these directories, by the names of their PersistentVolumes.
 	Stamps map[string]descent.Stamp
 	// Strays describes its directories that no PersistentVolume leads to, by their names.

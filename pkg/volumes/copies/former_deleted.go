@@ -15,14 +15,18 @@ func (f Facts) deletedVolumes(all map[string][]Copy) map[string][]Former {
 	add := func(c Copy, shape volumedir.Shape) {
 		former := Former{Copy: c, shape: shape}
 		former.LastBackup = f.lastBackupOf(all[c.Claim], c.Origin)
-		former.ShortLived = former.LastBackup.Kind == "" && shape.IsShortLived(former.end())
+		former.requested, _ = first(all[c.Claim], func(b Copy) bool {
+			return b.Kind == Backup && b.State != Gone && b.Origin == c.Origin && b.Bytes > 0 && !b.Backup.Scheduled
+		})
+		isLeftOver := c.Kind == Trash && c.Entry.Reason != volumedir.ClaimDeleted // the volume has lived on after it
+		former.isShortLived = !isLeftOver && shape.IsShortLived(former.end())
 		if created, _ := shape.Created(); !created.After(f.Now.Add(time.Hour)) { // otherwise a clock was wrong
 			former.created = created
 		}
 		deleted[c.Claim] = append(deleted[c.Claim], former)
 	}
 	for _, pv := range f.Volumes {
-		if uid := pv.Spec.ClaimRef.UID; uid != "" && !f.Claims[uid] {
+		if uid := pv.Spec.ClaimRef.UID; uid != "" && !f.Claims[uid] && !isInTrash(pv, all[ClaimOf(pv)]) {
 			add(f.releasedDirectory(pv), volumedir.ShapeOf(pv))
 		}
 	}
@@ -35,7 +39,7 @@ func (f Facts) deletedVolumes(all map[string][]Copy) map[string][]Former {
 		}
 		for _, origin := range originsOf(list) {
 			hasLastData := slices.ContainsFunc(deleted[claim], func(other Former) bool {
-				return other.Origin == origin && other.State != Unconfirmed && other.State != Gone && other.hasData()
+				return other.Origin == origin && other.State != Unconfirmed && other.State != Gone && f.offersData(other)
 			})
 			if hasLastData {
 				continue
@@ -54,11 +58,15 @@ func (f Facts) deletedVolumes(all map[string][]Copy) map[string][]Former {
 	return deleted
 }
 
+// isInTrash reports whether the directory of a released PersistentVolume has just reached the trash.
+func isInTrash(pv *corev1.PersistentVolume, list []Copy) bool {
+	released, isReleased := volumedir.ReleasedAt(pv)
+	return isReleased && slices.ContainsFunc(list, func(c Copy) bool {
+		return c.Kind == Trash && c.Volume == pv.Name && c.Node == volumedir.NodeOf(pv) && c.Entry.Until.Equal(released)
+	})
+}
+
 func (f Facts) releasedDirectory(pv *corev1.PersistentVolume) Copy {
-	released := f.Now // until Kubernetes has noticed the deletion
-	if pv.Status.Phase == corev1.VolumeReleased {
-		released = releaseTime(pv, pv.CreationTimestamp.Time)
-	}
 	state := Released
 	if _, isMember := f.Nodes[volumedir.NodeOf(pv)]; !isMember && len(f.Nodes) > 0 {
 		state = Gone
@@ -68,7 +76,7 @@ func (f Facts) releasedDirectory(pv *corev1.PersistentVolume) Copy {
 		State:    state,
 		Claim:    ClaimOf(pv),
 		Identity: identityOf(pv),
-		Time:     released,
+		Time:     releaseTime(pv, f.Now),
 		Node:     volumedir.NodeOf(pv),
 		Path:     volumedir.PathOf(pv),
 	}
@@ -115,11 +123,17 @@ func (f Facts) lastRemainderOf(list []Copy, origin string, claimed claimedVolume
 	return backup
 }
 
-// precedesClaim reports whether a directory has the name of a claim that has got another volume. While a claim waits
-// for its PersistentVolume, the directory may be its own.
+// precedesClaim reports whether a directory has the name of a claim, but belongs to another volume. While a claim
+// waits for its PersistentVolume, the directory may be its own.
 func (f Facts) precedesClaim(directory Copy) bool {
 	claim := f.ClaimsByName[directory.Claim]
-	return claim != nil && f.Volumes[claim.Spec.VolumeName] != nil
+	if claim == nil {
+		return false
+	}
+	if claim.Spec.VolumeName == "" {
+		return directory.Volume != "pvc-"+string(claim.UID)
+	}
+	return f.Volumes[claim.Spec.VolumeName] != nil
 }
 
 // claimedVolumes are the identities of the volumes whose claims exist.
@@ -171,16 +185,21 @@ func (f Facts) lastBackupOf(list []Copy, origin string) Copy {
 	return Copy{}
 }
 
-// hasData reports whether the copy has files that a person can get back now. A directory that is not retained is
-// on its way to the trash.
-func (f Former) hasData() bool {
-	switch f.Kind {
-	case Trash:
-		return !f.Entry.IsEmpty()
-	case Directory:
-		return f.isStray() || f.shape.Policy == corev1.PersistentVolumeReclaimRetain
+// offersData reports whether a former volume may have files that a person can get back. A directory on its way to
+// the trash counts only while it can keep a claim from starting empty.
+func (f Facts) offersData(former Former) bool {
+	switch {
+	case former.Kind == Trash:
+		return !former.Entry.IsEmpty()
+	case former.IsLeaving():
+		return awaitsProvisioner(f.ClaimsByName[former.Claim])
 	}
 	return true
+}
+
+// IsLeaving reports whether the volume is a directory on its way to the trash.
+func (f Former) IsLeaving() bool {
+	return f.Kind == Directory && !f.isStray() && f.shape.Policy != corev1.PersistentVolumeReclaimRetain
 }
 
 // end returns the time of the newest data as it is recorded. Copy.Time can change between two listings.

@@ -28,6 +28,7 @@ func newClaimPast() *claimPast {
 	claim.Name = "db"
 	p.ClaimsByName = map[string]*corev1.PersistentVolumeClaim{"shop/db": claim}
 	p.Repositories = map[string]repository.Record{}
+	p.KeepDeleted = 7 * day
 	p.createdAgain(time.Hour)
 	return p
 }
@@ -83,18 +84,11 @@ func (p *claimPast) ownedByPod(name string) {
 
 func (p *claimPast) formers() []Former { return FormerVolumes(p.Facts, List(p.Facts))["shop/db"] }
 
-// summary returns the letter, the kind and the treatment of each former volume.
+// summary returns the letter and the kind of each former volume.
 func (p *claimPast) summary() string {
 	var parts []string
 	for _, f := range p.formers() {
-		treatment := "expires"
-		switch {
-		case f.Kept:
-			treatment = "kept"
-		case f.ShortLived:
-			treatment = "short-lived"
-		}
-		parts = append(parts, fmt.Sprintf("%c %s %s", f.Origin[len("pvc-")], f.Kind, treatment))
+		parts = append(parts, fmt.Sprintf("%c %s", f.Origin[len("pvc-")], f.Kind))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -107,22 +101,22 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 		past func(*claimPast)
 		want string
 	}{
-		"a bad commit and its revert": {func(p *claimPast) { old(p) }, "a trash kept"},
+		"a bad commit and its revert": {func(p *claimPast) { old(p) }, "a trash"},
 		"an empty volume":             {func(p *claimPast) { old(p).Empty = true }, ""},
 		"empty, on format 6":          {func(p *claimPast) { old(p).Bytes = 0 }, ""},
 		"replaced data":               {func(p *claimPast) { old(p).Reason = volumedir.DataReplaced }, ""},
-		"a volume of format 6":        {func(p *claimPast) { p.deleted("a", "home", 3*hour, 2*hour).Shape.OfVolume = volumedir.Metadata{} }, "a trash kept"},
-		"a life of 23 hours":          {func(p *claimPast) { p.deleted("a", "home", 25*hour, 2*hour) }, "a trash short-lived"},
-		"a life of a day":             {func(p *claimPast) { p.deleted("a", "home", 26*hour, 2*hour) }, "a trash kept"},
-		"a clock that was set back":   {func(p *claimPast) { p.deleted("a", "home", -year, 2*hour) }, "a trash kept"},
+		"a volume of format 6":        {func(p *claimPast) { p.deleted("a", "home", 3*hour, 2*hour).Shape.OfVolume = volumedir.Metadata{} }, "a trash"},
+		"a life of 23 hours":          {func(p *claimPast) { p.deleted("a", "home", 25*hour, 2*hour) }, ""},
+		"a life of a day":             {func(p *claimPast) { p.deleted("a", "home", 26*hour, 2*hour) }, "a trash"},
+		"a clock that was set back":   {func(p *claimPast) { p.deleted("a", "home", -year, 2*hour) }, "a trash"},
 		"a short life with a backup": {func(p *claimPast) {
 			p.deleted("a", "home", 4*hour, 2*hour)
 			p.backedUp("a", 4*hour, 3*hour)
-		}, "a trash kept"},
+		}, "a trash"},
 		"wiped after its backup": {func(p *claimPast) {
 			old(p).Empty = true
 			p.backedUp("a", year, day)
-		}, "a backup kept"},
+		}, "a backup"},
 		"an ephemeral volume": {func(p *claimPast) {
 			old(p)
 			p.ownedByPod("app-0-db")
@@ -130,13 +124,13 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 		"a StatefulSet that scales down": {func(p *claimPast) {
 			old(p)
 			p.ownedByPod("db-app-0")
-		}, "a trash kept"},
-		"only the source of a move":    {func(p *claimPast) { old(p).Reason = volumedir.VolumeMoved }, "a trash kept"},
-		"only the data of a lost node": {func(p *claimPast) { old(p).Reason = volumedir.NodeLost }, "a trash kept"},
+		}, "a trash"},
+		"only the source of a move":    {func(p *claimPast) { old(p).Reason = volumedir.VolumeMoved }, "a trash"},
+		"only the data of a lost node": {func(p *claimPast) { old(p).Reason = volumedir.NodeLost }, "a trash"},
 		"the source of a move, and a later backup": {func(p *claimPast) {
 			old(p).Reason = volumedir.VolumeMoved
 			p.backedUp("a", year, hour+time.Minute)
-		}, "a backup kept"},
+		}, "a backup"},
 		"the source of a move of the current volume": {func(p *claimPast) {
 			old(p).Reason = volumedir.VolumeMoved
 			p.undeleted("a", year)
@@ -147,7 +141,7 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 			pv.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
 			p.Volumes[pv.Name] = pv
 			p.backedUp("a", year, day)
-		}, "a backup kept, a directory kept"},
+		}, "a backup, a directory"},
 		"an undelete that a restored cluster has forgotten": {func(p *claimPast) {
 			p.backedUp("a", year, day)
 			p.Nodes["home"] = Node{Stamps: map[string]descent.Stamp{testVolume: {volumedir.RootOf(formerName("a"))}}}
@@ -155,28 +149,28 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 		"a pending claim": {func(p *claimPast) {
 			old(p)
 			p.claim().Spec.VolumeName = ""
-		}, "a trash kept"},
+		}, "a trash"},
 		"a new volume of format 6": {func(p *claimPast) {
 			old(p)
 			delete(p.Volumes[testVolume].Annotations, "backup.kelp.io/origin-created")
-		}, "a trash kept"},
+		}, "a trash"},
 		"three times": {func(p *claimPast) {
 			p.deleted("c", "home", 3*hour, 2*hour)
 			p.deleted("b", "home", 3*day, 4*hour)
 			p.deleted("a", "home", year, 4*day)
-		}, "a trash kept, b trash expires, c trash short-lived"},
+		}, "b trash, a trash"},
 		"after an older test": {func(p *claimPast) {
 			p.deleted("b", "home", 5*day, 5*day-hour)
 			p.deleted("a", "home", 4*day, 2*hour)
-		}, "a trash kept, b trash short-lived"},
+		}, "a trash"},
 		"an older entry on another node": {func(p *claimPast) {
 			old(p)
 			p.deleted("b", "other", 2*year, day)
-		}, "b trash kept, a trash kept"},
+		}, "a trash, b trash"},
 		"an older volume with only a backup": {func(p *claimPast) {
 			old(p)
 			p.backedUp("b", 2*year, year)
-		}, "a trash kept, b backup expires"},
+		}, "a trash, b backup"},
 		"the oldest data is back": {func(p *claimPast) {
 			p.backedUp("a", year, 5*day)
 			p.deleted("b", "home", 3*day, 2*hour)
@@ -185,7 +179,7 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 		"only later data is back": {func(p *claimPast) {
 			p.deleted("a", "home", year, 4*day)
 			p.undeleted("b", 3*day)
-		}, "a trash kept"},
+		}, "a trash"},
 		"a restored cluster has the old claim": {func(p *claimPast) {
 			p.createdAgain(year)
 			p.deleted("1", "home", year, 4*day)
@@ -199,35 +193,24 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 			old(p)
 			p.deleted("b", "other", hour, 0).Empty = true
 			p.withoutClaim()
-		}, "a trash kept"},
+		}, "a trash"},
 		"deleted a moment ago": {func(p *claimPast) {
 			old(p)
 			clear(p.ClaimsByName)
 			clear(p.Claims)
-		}, "a trash kept"},
-		"back just before its expiry": {func(p *claimPast) { p.deleted("a", "home", year, 7*day) }, "a trash kept"},
-		"after 29 days": {func(p *claimPast) {
-			p.deleted("a", "home", year, 29*day)
-			p.createdAgain(29 * day)
-		}, "a trash kept"},
-		"after 30 days": {func(p *claimPast) {
-			p.deleted("a", "home", year, 30*day)
-			p.backedUp("a", year, 31*day)
-			p.createdAgain(30 * day)
-		}, ""},
-		"a clock that is ahead": {func(p *claimPast) {
+		}, "a trash"},
+		"after a year": {func(p *claimPast) {
+			p.deleted("a", "home", 2*year, year)
+			p.createdAgain(year - hour)
+		}, "a trash"},
+		"only a backup, after a year": {func(p *claimPast) {
+			p.backedUp("a", 2*year, year+20*day)
+			p.createdAgain(year)
+		}, "a backup"},
+		"data from outside the claim": {func(p *claimPast) {
 			old(p)
-			p.Now = p.Now.Add(year)
-		}, "a trash kept"},
-		"only a backup, after 29 days": {func(p *claimPast) {
-			p.backedUp("a", year, 40*day)
-			p.createdAgain(29 * day)
-		}, "a backup kept"},
-		"only a backup, after 30 days": {func(p *claimPast) {
-			p.backedUp("a", year, 40*day)
-			p.createdAgain(30 * day)
+			volumedir.SetCreated(p.Volumes[testVolume], time.Time{})
 		}, ""},
-		"a backup of a claim that comes back daily": {func(p *claimPast) { p.backedUp("a", year, 60*day) }, "a backup expires"},
 		"accepted, with its backup": {func(p *claimPast) {
 			old(p)
 			p.backedUp("a", year, day)
@@ -237,11 +220,11 @@ func TestFormerVolumesOfClaim(t *testing.T) {
 		"accepted, brought back and deleted again": {func(p *claimPast) {
 			old(p)
 			p.Accepted = []Acceptance{{Claim: "shop/db", Origin: formerName("a"), Until: p.Now.Add(-day)}}
-		}, "a trash kept"},
+		}, "a trash"},
 		"a stranger reports the data as expired": {func(p *claimPast) {
 			p.backedUp("a", year, day)
 			p.deleted("a", "other", year, 31*day)
-		}, "a backup kept, a trash expires"},
+		}, "a backup, a trash"},
 	} {
 		p := newClaimPast()
 		c.past(p)

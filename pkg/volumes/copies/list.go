@@ -118,8 +118,8 @@ func (f Facts) directoriesOf(name string, node Node) (list []Copy) {
 }
 
 func releaseTime(pv *corev1.PersistentVolume, otherwise time.Time) time.Time {
-	if at := pv.Status.LastPhaseTransitionTime; at != nil && pv.Status.Phase == corev1.VolumeReleased {
-		return at.Time
+	if at, isReleased := volumedir.ReleasedAt(pv); isReleased {
+		return at
 	}
 	return otherwise
 }

@@ -66,8 +66,8 @@ func (m *mover) setLineage(pv *corev1.PersistentVolume) {
 	m.setOrigin(pv)
 	if _, isRecorded := volumedir.ShapeOf(pv).Created(); !isRecorded && m.Source == "" {
 		created := m.OriginCreated
-		if m.Origin == "" { // an import, or a copy in another claim
-			created = time.Now()
+		if m.Origin == "" { // an import, or a copy in another claim: no earlier volume of the claim precedes that data
+			created = time.Time{}
 		}
 		volumedir.SetCreated(pv, created)
 	}
@@ -84,6 +84,9 @@ func (m *mover) setOrigin(pv *corev1.PersistentVolume) {
 			volumedir.SetCreated(pv, m.OriginCreated)
 		}
 		volumedir.SetOrigin(pv, m.Origin)
+	}
+	if m.bringsData() && !m.Kept {
+		volumedir.SetFilled(pv)
 	}
 	if m.replacesData() && m.wantsSubvolume() {
 		volumedir.SetReplaced(pv, m.Stopped, m.EntrySubvolume)

@@ -38,6 +38,10 @@ func (m *mover) endOldPairs(ctx context.Context) error {
 
 // replacesData reports whether a person has chosen other data in place of that in the volume.
 func (m *mover) replacesData() bool {
-	bringsOtherData := m.op.Kind == operation.Restore || m.op.Kind == operation.Undelete || m.op.Kind == operation.Import
-	return bringsOtherData && m.Source != "" && !m.Lost && !m.Kept && !m.IfMissing
+	return m.bringsData() && m.Source != "" && !m.Lost && !m.Kept && !m.IfMissing
+}
+
+// bringsData reports whether the transfer takes its data from another place than the directory of its claim.
+func (m *mover) bringsData() bool {
+	return m.op.Kind == operation.Restore || m.op.Kind == operation.Undelete || m.op.Kind == operation.Import
 }

@@ -43,6 +43,10 @@ type Options struct {
 	// Settings returns the current settings of snapshots.
 	Settings func() config.Snapshots
 	Failover Failover
+	// KeepDeleted returns the setting volumes.keepDeleted.
+	KeepDeleted func() time.Duration
+	// Known is shared with the provisioner.
+	Known *volumes.Memory
 }
 
 // Run performs the operations of the cluster and checks its backups until ctx is done. Only the leader
@@ -52,6 +56,7 @@ func Run(ctx context.Context, cfg config.Config, o Options) error {
 	if err != nil {
 		return err
 	}
+	cluster.KeepDeleted = o.KeepDeleted
 	epoch, err := fencing.Current(cfg.Paths())
 	if err != nil {
 		return err
@@ -77,7 +82,7 @@ func Run(ctx context.Context, cfg config.Config, o Options) error {
 		u := &upkeep{controller: c, paths: cfg.Paths(), settings: o.Settings}
 		tasks.Go(func() error { return newPairs(c, o.Failover).run(ctx, watching) })
 		tasks.Go(func() error { return u.run(ctx) })
-		tasks.Go(func() error { return (&recreatedClaims{controller: c}).run(ctx, watching) })
+		tasks.Go(func() error { return (&recreatedClaims{controller: c, known: o.Known}).run(ctx, watching) })
 	}
 	if epoch.Drill == nil && epoch.ID != "" {
 		tasks.Go(func() error { return c.runReview(ctx, o.Nodes) })

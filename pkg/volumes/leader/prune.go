@@ -89,12 +89,12 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 	if err != nil {
 		return false, err
 	}
-	var ofFormer string
+	var ofFormer []string
 	if !wanted && r.HasBackups() {
 		if ofFormer, err = c.keptOfFormer(ctx, *r); err != nil {
 			return false, err
 		}
-		wanted = ofFormer != "" // a claim that comes back suspends the release of its data
+		wanted = len(ofFormer) > 0 // a claim that comes back suspends the release of its data
 	}
 	n, err := c.readNeeds(ctx)
 	if err != nil {
@@ -121,7 +121,7 @@ func (c *controller) expire(ctx context.Context, r *repository.Record, siblings 
 		all[now.Name] = *now
 		mayExpire := expendable(all, gone, wanted)
 		now.Backups = slices.DeleteFunc(now.Backups, func(b repository.Backup) bool {
-			kept := !mayExpire[b.ID] || b.ID == ofFormer || n.keeps(b) || !slices.Contains(listed, b.ID)
+			kept := !mayExpire[b.ID] || slices.Contains(ofFormer, b.ID) || n.keeps(b) || !slices.Contains(listed, b.ID)
 			expired := now.Move != "" || !kept
 			if expired {
 				now.Forgotten, now.Untidy = append(now.Forgotten, b.ID), true

@@ -3,7 +3,6 @@ package leader
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -31,11 +30,11 @@ const (
 	maxRemedy = 240
 )
 
-// recreatedClaims reports the claims that were created again without their data.
+// recreatedClaims reports the claims that were created again, and wait for their former data or lack it.
 type recreatedClaims struct {
 	*controller
-	// last is the previous search. It keeps a problem while the node with the data is silent.
-	last volumes.Found
+	// known keeps a problem while the node with the data is silent.
+	known *volumes.Memory
 	// silencePause is the time until the next search. It grows while a node is silent, and is otherwise zero.
 	silencePause time.Duration
 }
@@ -67,9 +66,10 @@ func (r *recreatedClaims) run(ctx context.Context, client kubernetes.Interface) 
 		Backoff: poll.Backoff{Min: recreatedSettle, Max: upkeepEvery},
 		Warning: "failed to search for the former data of claims, retrying",
 	}
+	hasSeenClaims := false
 	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
-		if len(claims.GetStore().ListKeys()) == 0 {
-			health.Report(ctx, health.VolumeRecreated, nil)
+		hasSeenClaims = hasSeenClaims || len(claims.GetStore().ListKeys()) > 0
+		if !hasSeenClaims {
 			return 0, nil
 		}
 		return r.report(ctx)
@@ -83,14 +83,14 @@ func (r *recreatedClaims) report(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	r.last = found.Remembering(r.last)
 	var problems []error
-	for _, formers := range r.last.Recreated() {
-		if !formers[0].ShortLived {
-			problems = append(problems, recreatedProblem(formers))
-		}
+	for _, formers := range r.known.Update(found).Recreated() {
+		problems = append(problems, recreatedProblem(formers))
 	}
 	health.Report(ctx, health.VolumeRecreated, errors.Join(problems...))
+	if err := r.ForgetSpent(ctx, found); err != nil {
+		return 0, err
+	}
 	r.silencePause = min(max(2*r.silencePause, recreatedSettle), 5*upkeepEvery)
 	if len(found.Silent()) == 0 {
 		r.silencePause = 0
@@ -101,32 +101,34 @@ func (r *recreatedClaims) report(ctx context.Context) (time.Duration, error) {
 	return r.silencePause, nil
 }
 
-// recreatedProblem returns the problem of a claim with its former volumes.
+// recreatedProblem returns the problem of a claim with its former volumes. A claim that waits is an error, so it
+// causes a new alert also if its predecessor had the warning.
 func recreatedProblem(formers []copies.Former) health.Problem {
 	first := formers[0]
-	cause := first.Headline() + "; " + first.Details()
-	if len(formers) > 1 {
-		cause += fmt.Sprintf("; kelp volume list %s shows all %d former volumes", first.Claim, len(formers))
+	p := health.Problem{Code: health.VolumeRecreated, Object: first.Claim, Cause: copies.Describe(formers), Remedy: strings.Join(first.Advice(), "; ")}
+	if len(p.Remedy) > maxRemedy {
+		p.Remedy = first.Advice()[0]
+		p.Cause += "; " + first.Advice()[1]
 	}
-	remedy := strings.Join(first.Advice(), "; ")
-	if len(remedy) > maxRemedy {
-		remedy = first.Advice()[0]
+	if first.Awaited {
+		p.Severity = health.Error
 	}
-	return health.Problem{Code: health.VolumeRecreated, Object: first.Claim, Cause: cause, Remedy: remedy}
+	return p
 }
 
-// keptOfFormer returns the ID of a backup in a repository that stays because its claim was created again without
-// its data, or "".
-func (c *controller) keptOfFormer(ctx context.Context, r repository.Record) (string, error) {
+// keptOfFormer returns the IDs of the backups in a repository that stay because their claim was created again
+// without that data.
+func (c *controller) keptOfFormer(ctx context.Context, r repository.Record) (ids []string, _ error) {
 	found, err := c.FindCopies(ctx, volumes.Search{Claim: r.Claim, OnlyTrash: true, Timeout: volumes.QuickTimeout})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	for _, former := range found.FormerVolumes()[r.Claim] {
-		last := former.LastBackup.Backup
-		if former.Kept && last.Repository.Volume == r.Volume && former.Origin == r.Origin() {
-			return last.ID, nil
+		for _, c := range found.Of(r.Claim) {
+			if c.Backup.Repository.Volume == r.Volume && former.Keeps(c) {
+				ids = append(ids, c.Backup.ID)
+			}
 		}
 	}
-	return "", nil
+	return ids, nil
 }

@@ -38,7 +38,7 @@ func (w *world) install(node, content string, ago time.Duration) (prune func()) 
 
 // newLeaderOfRecreated returns the memory of a leader that has just been elected.
 func (w *world) newLeaderOfRecreated() *recreatedClaims {
-	return &recreatedClaims{controller: newController(w.Cluster, w.dir, fencing.Epoch{})}
+	return &recreatedClaims{controller: newController(w.Cluster, w.dir, fencing.Epoch{}), known: new(volumes.Memory)}
 }
 
 // expectRecreated checks that a leader warns of shop/data with a text, or of nothing if that is empty. It returns
@@ -78,13 +78,12 @@ func TestClaimThatComesBackEmptyKeepsItsDataUntilUndelete(t *testing.T) {
 	w.backUp("first", 1)
 	w.backUp("last", 1)
 	prune()
-	w.install("agent", "second installation", 3*24*time.Hour)()
-	w.install("server", "third installation", time.Hour)()
+	w.install("agent", "a trial", time.Hour)()
 	w.expectRecreated(w.newLeaderOfRecreated(), "")
 	w.expireTrash()
 	w.expectTrash("deleted on agent: orders")
 
-	w.install("server", "fourth installation", 0)
+	w.install("server", "empty installation", 0)
 	must(t, w.Forget(ctx, "first"))
 	w.settle()
 	must(t, w.Forget(ctx, "last"))
@@ -119,7 +118,12 @@ func TestUndeleteOfLaterDataLeavesWarning(t *testing.T) {
 	w.install("agent", "orders", 9*24*time.Hour)()
 	w.install("agent", "second installation", 3*24*time.Hour)()
 	w.install("agent", "third installation", 0)
-	oldest := w.expectTrash("deleted on agent: orders", "deleted on agent: second installation").Entries[0]
+	w.expireTrash()
+	entries := w.expectTrash("deleted on agent: orders", "deleted on agent: second installation").Entries
+	oldest := entries[0]
+	if remedy := w.expectRecreated(w.newLeaderOfRecreated(), "all 2 former volumes"); !strings.Contains(remedy, entries[1].ID) {
+		t.Errorf("the remedy %q does not propose the newest data", remedy)
+	}
 
 	must(t, w.Undelete(ctx, volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "second installation")

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -85,11 +84,7 @@ var damageRecords = action{
 var recreate = action{
 	forms: []string{"delete CLAIM, create it again on NODE, and let everything expire"},
 	run: func(ctx context.Context, s *site, next step) effect {
-		before := s.findCopies()
-		former := boundCopy(before, next.claim)
-		isOnlyFormer := !slices.ContainsFunc(before, func(c foundCopy) bool {
-			return c.claim == next.claim && c.reason == volumedir.ClaimDeleted
-		})
+		former := boundCopy(s.findCopies(), next.claim)
 		if !former.inUse || !s.remove(next.claim) {
 			return effect{}
 		}
@@ -101,11 +96,7 @@ var recreate = action{
 		v.Claim.CreationTimestamp = metav1.Now()
 		must(s.t, s.api.Tracker().Update(claimResource, v.Claim, v.Claim.Namespace))
 		s.expire(ctx, s.nodes...)
-		// Only the oldest former data of a claim stays.
-		return effect{mayDelete: func(c foundCopy) bool {
-			isLaterFormer := c.inode == former.inode && !isOnlyFormer
-			return c.isExpendable() || isLaterFormer
-		}}
+		return effect{mayDelete: foundCopy.isExpendable}
 	},
 }
 

@@ -70,6 +70,9 @@ func (s *Sweeper) Apply(_ context.Context, cfg config.Config) error {
 	return nil
 }
 
+// Keep returns the current value of KeepSetting.
+func (s *Sweeper) Keep() time.Duration { return time.Duration(s.keep.Load()) }
+
 // Run sweeps until ctx is done.
 func (s *Sweeper) Run(ctx context.Context) error {
 	loop := poll.Loop{Every: sweepInterval, Backoff: poll.Backoff{Min: 5 * sweepInterval}, Warning: "failed to empty trash of volumes, retrying"}
@@ -91,7 +94,7 @@ func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	s.timedOut = false
 	var kept []volumedir.Entry
 	for _, e := range s.entries {
-		if s.age(e, now) < time.Duration(s.keep.Load()) {
+		if s.age(e, now) < s.Keep() {
 			kept = append(kept, e)
 			continue
 		}
@@ -137,7 +140,7 @@ func (s *Sweeper) makeRoom(ctx context.Context, now time.Time) error {
 		answer := s.answerFor(ctx, e, now)
 		switch {
 		case !e.MayExpire(answer, true):
-		case s.goesLast(ctx, e, last):
+		case s.goesLast(ctx, e):
 			last = append(last, e)
 		default:
 			failed = append(failed, s.reclaim(ctx, e, answer, 0))

@@ -16,14 +16,13 @@ import (
 // reportPurgeFor is how long a node reports that it has deleted the former data of a claim that was created again.
 const reportPurgeFor = 24 * time.Hour
 
-// goesLast reports whether an entry has the former data of a claim that was created again. Earlier has the older
-// entries for which that is true. A full disk can be why no server has responded, and then this disk must tell.
-func (s *Sweeper) goesLast(ctx context.Context, e volumedir.Entry, earlier []volumedir.Entry) bool {
+// goesLast reports whether an entry has the former data of a claim that was created again. A full disk can be why
+// no server has responded, and then this disk must tell.
+func (s *Sweeper) goesLast(ctx context.Context, e volumedir.Entry) bool {
 	if isRecreated, isKnown := s.recreated[e.ID]; isKnown {
 		return isRecreated
 	}
-	isOldest := !slices.ContainsFunc(earlier, func(other volumedir.Entry) bool { return other.Claim == e.Claim })
-	if e.Reason != volumedir.ClaimDeleted || !isOldest || e.Shape.IsShortLived(e.Until) {
+	if e.Reason != volumedir.ClaimDeleted || e.Shape.IsShortLived(e.Until) {
 		return false
 	}
 	return s.hasSuccessor(e) && !isEmpty(ctx, s.trash.Path(e.ID))

@@ -2,9 +2,11 @@ package provision
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/util/workqueue"
@@ -22,12 +24,17 @@ const (
 	maxRetry = 30 * time.Second
 )
 
+// ErrNode is wrapped by an error of Options.Admit after which the scheduler should select a node again.
+var ErrNode = errors.New("the selected node is not usable")
+
 // Options are the options of New.
 type Options struct {
 	// Kubeconfig is the kubeconfig of kelp, which can send requests to nodes.
 	Kubeconfig string
 	// Servers returns the API servers as host:port.
 	Servers func(context.Context, kubernetes.Interface) ([]string, error)
+	// Admit returns an error while a claim must not get an empty volume. The error becomes an event of the claim.
+	Admit func(context.Context, *corev1.PersistentVolumeClaim) error
 }
 
 // Provisioner provisions and deletes volumes for the whole cluster.
@@ -57,7 +64,7 @@ func (p *Provisioner) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	local := &provisioner{client: client, volumes: volumes.Lister(), nodes: &nodes{client: nodeAPI}}
+	local := &provisioner{client: client, volumes: volumes.Lister(), nodes: &nodes{client: nodeAPI}, admit: p.opts.Admit}
 	if err := local.rememberDeleted(claims.Informer()); err != nil {
 		return err
 	}
@@ -79,6 +86,7 @@ func (p *Provisioner) Run(ctx context.Context) error {
 	p.ready.Set(nil)
 	defer p.ready.Reset()
 	workers.Go(func() { local.resizeAll(ctx, factory.Core().V1()) })
+	workers.Go(func() { local.recordAllOwners(ctx, factory.Core().V1()) })
 	c.Run(ctx)
 	return nil
 }

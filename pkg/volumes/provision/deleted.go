@@ -13,7 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// deletedClaims has the metadata of deleted claims by their UID, until their data is in the trash. A
+// deletedClaims has the last state of deleted claims by their UID, until their data is in the trash. A
 // released PersistentVolume has only the name of its claim.
 type deletedClaims struct{ byUID sync.Map }
 
@@ -29,7 +29,7 @@ func (p *provisioner) claimChanged(claim, after *corev1.PersistentVolumeClaim) {
 	}
 	pv, err := p.volumes.Get(claim.Spec.VolumeName)
 	if err == nil && volumedir.NodeOf(pv) != "" && pv.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete {
-		p.deleted.byUID.Store(claim.UID, volumedir.MetadataOf(claim.ObjectMeta))
+		p.deleted.byUID.Store(claim.UID, claim)
 	}
 }
 
@@ -38,8 +38,12 @@ func (p *provisioner) discard(ctx context.Context, pv *corev1.PersistentVolume) 
 	origin := OriginOf(pv)
 	dir := volumedir.PathOf(pv)
 	claim := cmp.Or(pv.Spec.ClaimRef, &corev1.ObjectReference{})
-	if m, found := p.deleted.byUID.Load(claim.UID); found {
-		origin.Shape.OfClaim = m.(volumedir.Metadata)
+	if stored, found := p.deleted.byUID.Load(claim.UID); found {
+		last := stored.(*corev1.PersistentVolumeClaim)
+		origin.Shape.OfClaim = volumedir.MetadataOf(last.ObjectMeta)
+		if owners := volumedir.OwnersOf(last); owners != "" { // the deletion can be faster than recordAllOwners
+			origin.Shape.OfVolume.Annotations[volumedir.OwnersAnnotation] = owners
+		}
 	}
 	err := p.nodes.remove(ctx, volumedir.NodeOf(pv), filepath.Base(dir), dir, origin)
 	if err == nil {

@@ -30,6 +30,7 @@ type provisioner struct {
 	client  kubernetes.Interface
 	volumes corelisters.PersistentVolumeLister
 	deleted deletedClaims
+	admit   func(context.Context, *corev1.PersistentVolumeClaim) error
 	nodes   interface {
 		create(ctx context.Context, node, volume string, how creation) (path string, err error)
 		remove(ctx context.Context, node, volume, path string, origin volumedir.Origin) error
@@ -38,10 +39,16 @@ type provisioner struct {
 
 var _ controller.Provisioner = (*provisioner)(nil)
 
-// Provision creates a volume on the node that the scheduler selected. After an error, the scheduler
-// selects a node again.
+// Provision creates a volume on the node that the scheduler selected. After an error of that node, the
+// scheduler selects a node again.
 func (p *provisioner) Provision(ctx context.Context, o controller.ProvisionOptions) (*corev1.PersistentVolume, controller.ProvisioningState, error) {
 	if err := check(o); err != nil {
+		return nil, controller.ProvisioningFinished, err
+	}
+	switch err := p.admit(ctx, o.PVC); {
+	case errors.Is(err, ErrNode):
+		return nil, controller.ProvisioningReschedule, err
+	case err != nil:
 		return nil, controller.ProvisioningFinished, err
 	}
 	all, err := p.volumes.List(labels.Everything())
@@ -64,6 +71,9 @@ func (p *provisioner) Provision(ctx context.Context, o controller.ProvisionOptio
 		return nil, controller.ProvisioningFinished, err
 	}
 	volumedir.SetCreated(pv, time.Now())
+	if owners := volumedir.OwnersOf(o.PVC); owners != "" {
+		metav1.SetMetaDataAnnotation(&pv.ObjectMeta, volumedir.OwnersAnnotation, owners)
+	}
 	return pv, controller.ProvisioningFinished, nil
 }
 

@@ -45,7 +45,49 @@ func provisionerOf(t *testing.T, r *recorder, objects ...runtime.Object) *provis
 			}
 		}
 	}
-	return &provisioner{client: fake.NewClientset(objects...), volumes: corelisters.NewPersistentVolumeLister(indexer), nodes: r}
+	admit := func(context.Context, *corev1.PersistentVolumeClaim) error { return nil }
+	return &provisioner{client: fake.NewClientset(objects...), volumes: corelisters.NewPersistentVolumeLister(indexer), nodes: r, admit: admit}
+}
+
+func TestClaimThatIsNotAdmittedGetsNoDirectory(t *testing.T) {
+	t.Parallel()
+	for refusal, want := range map[error]controller.ProvisioningState{
+		errors.New("it waits"):             controller.ProvisioningFinished,
+		fmt.Errorf("%w: timeout", ErrNode): controller.ProvisioningReschedule,
+	} {
+		r := &recorder{}
+		p := provisionerOf(t, r)
+		p.admit = func(context.Context, *corev1.PersistentVolumeClaim) error { return refusal }
+		if _, state, err := p.Provision(t.Context(), claimed()); !errors.Is(err, refusal) || state != want || len(r.asked) > 0 {
+			t.Errorf("after %q, got %s, %v, and asked %q", refusal, state, err, r.asked)
+		}
+	}
+}
+
+func TestVolumeRecordsOwnersOfItsClaim(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		owner metav1.OwnerReference
+		want  string
+	}{
+		"operator":    {metav1.OwnerReference{Kind: "Cluster", UID: "operator"}, "operator"},
+		"StatefulSet": {metav1.OwnerReference{Kind: "StatefulSet", UID: "set", Controller: new(true)}, ""},
+		"scaled down": {metav1.OwnerReference{Kind: "Pod", Name: "db-2", UID: "db", Controller: new(true)}, "pod"},
+	} {
+		claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-db-2", UID: "claim", OwnerReferences: []metav1.OwnerReference{c.owner}}}
+		pv := releasedVolume(t)
+		pv.Annotations[volumedir.OwnersAnnotation] = "earlier"
+		pv.Spec.ClaimRef = &corev1.ObjectReference{UID: claim.UID}
+		claim.Spec.VolumeName = pv.Name
+		p := provisionerOf(t, &recorder{}, pv)
+		if err := p.recordOwners(t.Context(), claim); err != nil {
+			t.Fatal(err)
+		}
+		pv, err := p.client.CoreV1().PersistentVolumes().Get(t.Context(), pv.Name, metav1.GetOptions{})
+		if got := pv.Annotations[volumedir.OwnersAnnotation]; err != nil || got != c.want {
+			t.Errorf("%s: the volume has the owners %q, want %q: %v", name, got, c.want, err)
+		}
+	}
 }
 
 func TestProvisionCreatesVolumeOnSelectedNode(t *testing.T) {

@@ -119,6 +119,9 @@ func removable(pv *corev1.PersistentVolume, all []*corev1.PersistentVolume) erro
 // OriginOf describes the data of a released PersistentVolume for the trash.
 func OriginOf(pv *corev1.PersistentVolume) volumedir.Origin {
 	origin := volumedir.Origin{Reason: volumedir.ClaimDeleted, Shape: volumedir.ShapeOf(pv).Continuing(pv.Name), Until: time.Now()}
+	if at, isReleased := volumedir.ReleasedAt(pv); isReleased { // the node may have been away since
+		origin.Until = at
+	}
 	if claim := pv.Spec.ClaimRef; claim != nil {
 		origin.Claim = claim.Namespace + "/" + claim.Name
 	}

@@ -36,6 +36,8 @@ type Inventory struct {
 	// Mounted is set if the directory contains the marker of a volume, and so is not the bare mount point of a
 	// missing disk.
 	Mounted bool `json:"mounted,omitempty"`
+	// DiskAway is set while the separate disk that has had the volumes and the trash is not mounted.
+	DiskAway bool `json:"diskAway,omitempty"`
 }
 
 // Inventory returns the directory and its volumes.
@@ -49,7 +51,7 @@ func (s Storage) Inventory() (Inventory, error) {
 			list[i].Subvolume = found.UUID
 		}
 	}
-	found := Inventory{Dir: s.dir, Volumes: list}
+	found := Inventory{Dir: s.dir, Volumes: list, DiskAway: s.DiskRecord().IsUnmounted()}
 	for _, v := range list {
 		found.Mounted = found.Mounted || atomicfile.Exists(Marker(v.Path))
 	}

@@ -12,11 +12,14 @@ import (
 // origin, it follows the data through moves, restores and undeletes.
 const createdAnnotation = "backup.kelp.io/origin-created"
 
-// shortLife is the lifetime below which a volume probably belonged to a test.
+// filledAnnotation of a PersistentVolume is set when a restore, an undelete or an import has given it data.
+const filledAnnotation = "backup.kelp.io/filled"
+
+// shortLife is the lifetime below which a volume may have belonged to a trial.
 const shortLife = 24 * time.Hour
 
 // Created returns when the origin of the volume was created. It returns the zero time for data from before format
-// 7, and false if the volume has no such record.
+// 7 or from outside its claim, and false if the volume has no such record.
 func (s Shape) Created() (time.Time, bool) {
 	at, err := time.Parse(time.RFC3339Nano, s.OfVolume.Annotations[createdAnnotation])
 	return at, err == nil
@@ -27,11 +30,28 @@ func SetCreated(pv *corev1.PersistentVolume, at time.Time) {
 	metav1.SetMetaDataAnnotation(&pv.ObjectMeta, createdAnnotation, at.UTC().Format(time.RFC3339Nano))
 }
 
-// IsShortLived reports whether the data of the volume is known to have existed for less than a day at a time.
+// SetFilled records that kelp has put data into a PersistentVolume.
+func SetFilled(pv *corev1.PersistentVolume) {
+	metav1.SetMetaDataAnnotation(&pv.ObjectMeta, filledAnnotation, "true")
+}
+
+// IsShortLived reports whether the volume is known to have started empty less than a day before a time.
 func (s Shape) IsShortLived(end time.Time) bool {
 	created, _ := s.Created() // the zero time gives a long life
 	life := end.Sub(created)
-	return !created.IsZero() && life >= 0 && life < shortLife
+	isFilled := s.OfVolume.Annotations[filledAnnotation] != ""
+	return !isFilled && !created.IsZero() && life >= 0 && life < shortLife
+}
+
+// ReleasedAt returns when the claim of a PersistentVolume was deleted, or false until Kubernetes has noticed that.
+// The API stores whole seconds, so the result is rounded up.
+func ReleasedAt(pv *corev1.PersistentVolume) (time.Time, bool) {
+	at := pv.Status.LastPhaseTransitionTime
+	isReleased := pv.Status.Phase == corev1.VolumeReleased || pv.Status.Phase == corev1.VolumeFailed
+	if at == nil || !isReleased {
+		return time.Time{}, false
+	}
+	return at.Add(time.Second), true
 }
 
 // Brief returns the shape with only its node, its origin and the result of Created. The rest can be large.

@@ -2185,7 +2185,7 @@
 - level: warning
   subject: volumes
   text: PersistentVolumeClaim shop/db was created again without its former data, which is in the trash of node agent-1
-  cause: that data is from 2027-01-31T05:59:52Z; kelp keeps it until 2027-03-02
+  cause: that data is from 2027-01-31T05:59:52Z
   next:
   - 'to get it back: kelp volume undelete shop/db --id k3x7qzab2c'
   - 'to do without it: kelp volume accept shop/db'

@@ -450,8 +450,9 @@
   remedy: 'to get it back: kelp volume undelete gitea/data --id k3x7qzab2c; to do without it: kelp volume accept gitea/data'
 - code: volume-recreated
   object: gitea/data
-  cause: PersistentVolumeClaim gitea/data was created again without its former data, which is in the trash of node server-1; that data is from 2027-01-31T05:59:52Z; it expires as usual; kelp volume list gitea/data shows all 2 former volumes
-  remedy: 'to get it back: kelp volume undelete gitea/data --id k3x7qzab2c; to do without it: kelp volume accept gitea/data'
+  cause: PersistentVolumeClaim gitea/data was created again, and waits for its former data, which is in the trash of node server-1; that data is from 2027-01-31T05:59:52Z; kelp volume list gitea/data shows all 2 former volumes
+  remedy: 'to get it back: kelp volume undelete gitea/data --id k3x7qzab2c; to start empty: kelp volume accept gitea/data'
+  severity: error
 - code: volume-shrank
   object: gitea/data
   cause: 'the volume of gitea/data lost most of its data: it shrank from <8.0 GiB> to <12 MiB>, and kelp keeps its backup in kelp-20270131-000000'

@@ -9,33 +9,24 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
-// recreatedClaims reports the claims that were created again without their data. Test clusters do that all day, so
-// the claims that lived only briefly share one note.
+// recreatedClaims reports the claims that were created again, and wait for their former data or lack it.
 func recreatedClaims(e evidence.Evidence) (list []finding.Finding) {
-	var notes finding.Groups
 	for _, formers := range e.Kept.Recreated {
-		for i, former := range formers {
-			if i > 0 && !former.Kept {
-				continue
-			}
-			f := formerVolume(former, len(formers))
-			if former.ShortLived {
-				f.Level = finding.Note
-				notes.Add("", f)
-				continue
-			}
-			list = append(list, f.Of(health.Problem{Code: health.VolumeRecreated, Object: former.Claim}))
-		}
+		list = append(list, formerVolumes(formers).Of(health.Problem{Code: health.VolumeRecreated, Object: formers[0].Claim}))
 	}
-	return append(list, notes.Findings()...)
+	return list
 }
 
-// formerVolume returns the warning about one of the former volumes of a claim.
-func formerVolume(former copies.Former, count int) finding.Finding {
-	f := finding.NewWarning(finding.SubjectVolumes, former.Headline(), former.Details(), former.Advice()...)
-	f.Name = former.Claim
-	if count > 1 {
-		f.Next = append(f.Next, fmt.Sprintf("to compare all %d former volumes: kelp volume list %s", count, former.Claim))
+// formerVolumes returns the finding about the former volumes of a claim. It proposes the newest.
+func formerVolumes(formers []copies.Former) finding.Finding {
+	newest := formers[0]
+	f := finding.NewWarning(finding.SubjectVolumes, newest.Headline(), newest.Details(), newest.Advice()...)
+	f.Name = newest.Claim
+	if newest.Awaited {
+		f.Level = finding.Problem
+	}
+	if len(formers) > 1 {
+		f.Next = append(f.Next, fmt.Sprintf("to compare all %d former volumes: kelp volume list %s", len(formers), newest.Claim))
 	}
 	return f
 }

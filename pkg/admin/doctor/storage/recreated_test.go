@@ -9,31 +9,29 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
 
-func TestRecreatedClaimIsWarningUnlessItWasShortLived(t *testing.T) {
+func TestWaitingClaimIsProblemAndEmptyClaimIsWarning(t *testing.T) {
 	former := func(claim, id string) (f copies.Former) {
 		f.Copy = copies.Copy{Kind: copies.Trash, Claim: claim, Node: "a"}
 		f.Entry.ID = id
-		f.Kept = id == "oldest"
-		f.ShortLived = id == "test"
+		f.Awaited = claim == "shop/waiting"
 		return f
 	}
 	var e evidence.Evidence
 	e.Kept.Recreated = [][]copies.Former{
-		{former("ci/one", "test")},
-		{former("ci/two", "test")},
-		{former("shop/data", "oldest"), former("shop/data", "later")},
+		{former("shop/empty", "only")},
+		{former("shop/waiting", "newest"), former("shop/waiting", "older")},
 	}
 	got := CheckUnused(e)
 	if len(got) != 2 {
 		t.Fatalf("got %+v", got)
 	}
-	if got[0].Level != finding.Warning || !strings.HasSuffix(got[0].Next[0], "kelp volume undelete shop/data --id oldest") {
+	if got[0].Level != finding.Warning || !strings.HasSuffix(got[0].Next[0], "kelp volume undelete shop/empty --id only") {
 		t.Errorf("the first finding is %+v", got[0])
 	}
-	if got[1].Level != finding.Note || got[1].Code != "" || !strings.Contains(got[1].Text, "ci/one") || got[1].Details[0] != "also ci/two" {
+	if got[1].Level != finding.Problem || !strings.HasSuffix(got[1].Next[0], "--id newest") || !strings.HasSuffix(got[1].Next[1], "kelp volume accept shop/waiting") {
 		t.Errorf("the second finding is %+v", got[1])
 	}
-	if !e.Kept.WarnsOfFormerData("shop/data") || e.Kept.WarnsOfFormerData("ci/one") {
+	if !e.Kept.WarnsOfFormerData("shop/empty") || e.Kept.WarnsOfFormerData("shop/other") {
 		t.Error("the doctor would repeat or hide the problem that the leader reports")
 	}
 }

@@ -25,11 +25,9 @@ type Kept struct {
 	Recreated [][]copies.Former
 }
 
-// WarnsOfFormerData reports whether Recreated has a claim whose former data is worth a warning.
+// WarnsOfFormerData reports whether Recreated has a claim.
 func (k Kept) WarnsOfFormerData(claim string) bool {
-	return slices.ContainsFunc(k.Recreated, func(formers []copies.Former) bool {
-		return formers[0].Claim == claim && !formers[0].ShortLived
-	})
+	return slices.ContainsFunc(k.Recreated, func(formers []copies.Former) bool { return formers[0].Claim == claim })
 }
 
 func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept) {
