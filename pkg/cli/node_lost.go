@@ -158,6 +158,7 @@ func (l lostCall) printWaiting(p volumes.Plan) {
 	l.printf("Volume %s waits for the machine: %v.", p.Claim, p.Err)
 	l.printf("To continue with a new, empty claim, keep the data on the machine, and delete the old claim:")
 	l.printf(`→ kelp kubectl patch pv %s -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' && kelp kubectl -n %s delete pvc %s`, p.Volume, namespace, claim)
+	l.printf("If the new claim waits for that data, let it start empty: kelp volume accept %s", p.Claim)
 }
 
 // mayRestore reports whether the user has allowed the restore of the volumes, or can be asked.
