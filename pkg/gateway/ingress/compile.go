@@ -179,10 +179,9 @@ func (c *compiler) redirectAll(rule *routing.Rule) bool {
 	if c.paths.redirect == nil {
 		return false
 	}
-	if c.paths.filter != nil {
+	if c.paths.filter != nil && c.class.name != nginxClass {
 		rule.Filters = append(rule.Filters, routing.Filter{Redirect: c.paths.filter})
-	}
-	if c.paths.filter == nil || c.class.name == nginxClass {
+	} else {
 		rule.Steps = append(rule.Steps, *c.paths.redirect)
 	}
 	return true

@@ -25,7 +25,7 @@ type pathOptions struct {
 	appRoot       string
 	otherWWW      bool // redirect from the name with www. to the one without, or the other way round
 	aliases       []string
-	// redirect answers all requests. Pods of format 2 use the filter instead, or else reject them.
+	// redirect answers all requests. Outside the class nginx, the filter takes its place if there is one.
 	redirect *routing.Step
 	filter   *routing.Redirect
 }

@@ -3,7 +3,6 @@ package routing
 import "net/netip"
 
 // PortSettings apply to all requests on the port of a Listener. Only those of Ingresses have them.
-// Pods of format 3 ignore them.
 type PortSettings struct {
 	// RedirectToHTTPS redirects all requests without TLS, except for ACME challenges.
 	RedirectToHTTPS   bool `json:"redirectToHTTPS,omitempty"`
