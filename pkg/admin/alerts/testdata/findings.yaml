@@ -749,7 +749,7 @@
 - level: warning
   subject: manifests
   text: manifests of server "server-1" no longer exist, but their objects do
-  cause: its manifests directory is new, or the cluster was restored
+  cause: its manifests directory is new or was emptied, or the cluster was restored
   next:
   - to manage the objects again, copy the files to /var/lib/kelp/server/manifests on a server
   - 'to delete all their objects, also namespaces and claims with their data: kelp addon delete web.server-1 db.server-1'
@@ -760,6 +760,13 @@
   next:
   - to manage the objects again, copy the files to /var/lib/kelp/server/manifests on a server
   - 'to delete all their objects, also namespaces and claims with their data: kelp addon delete web.server-2'
+- level: warning
+  subject: manifests
+  text: 'objects with data are orphaned: they are no longer in the manifest db.yaml on server "server-1"'
+  cause: 'kept for the data of bound claims: Namespace shop, PersistentVolumeClaim shop/db'
+  next:
+  - to manage the objects again, put them back into a manifest
+  - 'to delete them, with the data of their claims: kelp addon delete db.server-1.orphaned'
 - level: problem
   subject: manifests
   text: mqtt.yaml was not applied
