@@ -1348,10 +1348,6 @@
   - if that data must last, copy or dump it first, because a change of the pod deletes it; then mount the claim at /app/data
 - level: note
   subject: pods
-  text: <Deployment> shop/gitea would run two pods on claim <data> during an update
-  cause: its strategy RollingUpdate starts the new pod before it stops the old pod; a lock then blocks the update, or both pods write to the same files
-- level: note
-  subject: pods
   text: the files and variables of containers were not checked on agent-1
   cause: no answer came in time
 - level: note
