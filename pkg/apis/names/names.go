@@ -79,9 +79,6 @@ const (
 	ServiceLB           = "servicelb"
 )
 
-// ServiceLBClass is the loadBalancerClass that selects ServiceLB by name.
-const ServiceLBClass = "kelp.io/servicelb"
-
 // The components of a node, on servers and agents.
 const (
 	Binaries              = "binaries" // unpacks runc, the shim and the CNI plugins
