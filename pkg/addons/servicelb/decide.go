@@ -10,14 +10,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 
-	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
 const usedBy = "is used by "
 
 // Class is the loadBalancerClass that selects this controller by name.
-const Class = names.ServiceLBClass
+const Class = apis.ServiceLBClass
 
 // view is the state of the cluster that decide needs.
 type view struct {
@@ -52,12 +52,6 @@ type decision struct {
 	ignored  string       // why the pool cannot serve its request, with the fix
 
 	sharesPorts bool // the conflicts are with Services that have the same value of OwnAddress
-}
-
-// ours reports whether this controller is responsible for a Service.
-func ours(s *corev1.Service) bool {
-	class := s.Spec.LoadBalancerClass
-	return s.Spec.Type == corev1.ServiceTypeLoadBalancer && (class == nil || *class == Class)
 }
 
 // decide assigns addresses to Services. A Service keeps its addresses and ports. Of the others, the

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 
 	"github.com/kelp-project/kelp/pkg/node/labels"
@@ -230,7 +231,7 @@ func TestOnlyServicesOfItsClassAreServed(t *testing.T) {
 		service("any", 0, 80): true, service("mine", 0, 80, class(Class)): true,
 		service("theirs", 0, 80, class("metallb")): false, service("plain", 0, 80, plain): false,
 	} {
-		if got := ours(s); got != want {
+		if got := apis.SelectsServiceLB(s); got != want {
 			t.Errorf("service %s is served: %v, want %v", s.Name, got, want)
 		}
 	}

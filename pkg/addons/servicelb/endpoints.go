@@ -8,6 +8,8 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // byService is the name of the index of EndpointSlices by namespace/name of their Service.
@@ -55,7 +57,7 @@ func readyNodes(s *discoveryv1.EndpointSlice) []string {
 func (c *Controller) matters(before, after *discoveryv1.EndpointSlice) bool {
 	last := cmp.Or(after, before)
 	s, err := c.services.Services(last.Namespace).Get(last.Labels[discoveryv1.LabelServiceName])
-	if err != nil || !ours(s) || s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal {
+	if err != nil || !apis.SelectsServiceLB(s) || s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal {
 		return false
 	}
 	return before == nil || after == nil || !slices.Equal(readyNodes(before), readyNodes(after))

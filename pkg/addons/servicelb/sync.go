@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 )
 
@@ -74,7 +75,7 @@ func (c *Controller) view() (view, error) {
 	v.allocated = inUse{}
 	for _, s := range all {
 		v.allocated.claimNodePorts(s)
-		if ours(s) {
+		if apis.SelectsServiceLB(s) {
 			v.services = append(v.services, s)
 		}
 	}

@@ -10,9 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	upstream "k8s.io/kubernetes/pkg/proxy"
-	"k8s.io/utils/ptr"
 
-	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // twinSuffix ends the name of a twin. The name of a real Service contains no dot.
@@ -46,8 +45,7 @@ func newSourceRanges(rules upstream.Provider) *sourceRanges {
 // hasRanges reports whether a Service has source ranges, and asks for no other load balancer than kelp's. Another
 // load balancer may reach the node ports from addresses of its own.
 func hasRanges(s *corev1.Service) bool {
-	isOurs := s.Spec.Type == corev1.ServiceTypeLoadBalancer && ptr.Deref(s.Spec.LoadBalancerClass, names.ServiceLBClass) == names.ServiceLBClass
-	return isOurs && len(s.Spec.LoadBalancerSourceRanges) > 0
+	return apis.SelectsServiceLB(s) && len(s.Spec.LoadBalancerSourceRanges) > 0
 }
 
 // configure sets whether kelp's load balancer runs, and the addresses on which node ports are open.

@@ -9,9 +9,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/firewall"
@@ -62,7 +62,7 @@ func ServicePorts(cfg config.Config, services []corev1.Service, own netip.Addr) 
 		}
 		ranges := s.Spec.LoadBalancerSourceRanges
 		forAll := len(ranges) == 0 || slices.ContainsFunc(ranges, func(r string) bool { return strings.HasSuffix(r, "/0") })
-		isOurs := !cfg.Disabled(names.ServiceLB) && ptr.Deref(s.Spec.LoadBalancerClass, names.ServiceLBClass) == names.ServiceLBClass
+		isOurs := !cfg.Disabled(names.ServiceLB) && apis.SelectsServiceLB(s)
 		for _, p := range s.Spec.Ports {
 			add := func(kind string, port int32) {
 				list = append(list, OpenPort{Port: port, Target: cmp.Or(p.TargetPort.IntVal, p.Port), Protocol: p.Protocol, Kind: kind, Namespace: s.Namespace, Name: s.Name})
