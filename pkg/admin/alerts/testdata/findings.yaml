@@ -1047,12 +1047,6 @@
   cause: 'it gave no report: no answer came in time'
   next:
   - 'on agent-1: kelp doctor'
-- level: unknown
-  subject: nodes
-  text: the problems of agent-1 were not checked
-  cause: its release does not report them
-  next:
-  - 'on agent-1: kelp doctor'
 - level: problem
   subject: nodes
   text: 'two machines use the name agent-1: the registered one at 192.0.2.11, and another one at 192.0.2.12'
