@@ -131,7 +131,7 @@ func singleWritersStopFirst(t testing.TB, p *plane, cfg config.Config) {
 }
 
 func (d *deployer) createClaim(name string, mode corev1.PersistentVolumeAccessMode) {
-	manifest := fmt.Appendf(nil, "{apiVersion: v1, kind: PersistentVolumeClaim, spec: {accessModes: [%s], resources: {requests: {storage: 1Mi}}}}", mode)
+	manifest := fmt.Appendf(nil, "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s}, spec: {accessModes: [%s], resources: {requests: {storage: 1Mi}}}}", name, mode)
 	must(d.kube.CoreV1().PersistentVolumeClaims("writers").Patch(d.Context(), name, types.ApplyPatchType, manifest, metav1.PatchOptions{FieldManager: "test"}))(d)
 }
 
@@ -152,7 +152,7 @@ func (d *deployer) pathsOfOldDeployments() {
 		Body([]byte(`{"spec": {"replicas": 1}}`)).DoRaw(d.Context()))(d)
 	expect("the first update", d.patch("scaled", types.StrategicMergePatchType, []byte(newImage)), "0 1", 1)
 	spelledOut := revision{spec: "strategy: {rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}},"}
-	takeOver := `{"apiVersion": "apps/v1", "kind": "Deployment", "spec": {"strategy": {"rollingUpdate": {"maxSurge": "25%"}}}}`
+	takeOver := `{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "scaled"}, "spec": {"strategy": {"rollingUpdate": {"maxSurge": "25%"}}}}`
 	expect("server-side apply by another manager", d.patch("scaled", types.ApplyPatchType, []byte(takeOver)), "0 1", 1)
 
 	first := d.applyOnServer("repeated", nil, spelledOut.manifest(d, "repeated", 0))
@@ -175,7 +175,7 @@ func (d *deployer) newPodNamesItsPredecessor(p *plane) {
 		"ValidatingAdmissionPolicyBinding": "{policyName: delay, validationActions: [Deny]}",
 	} {
 		plural := strings.Replace(strings.ToLower(resource)+"s", "policys", "policies", 1)
-		manifest := fmt.Appendf(nil, "{apiVersion: admissionregistration.k8s.io/v1, kind: %s, spec: %s}", resource, strings.ReplaceAll(spec, "\t", " "))
+		manifest := fmt.Appendf(nil, "{apiVersion: admissionregistration.k8s.io/v1, kind: %s, metadata: {name: delay}, spec: %s}", resource, strings.ReplaceAll(spec, "\t", " "))
 		must(d.kube.AdmissionregistrationV1().RESTClient().Patch(types.ApplyPatchType).Resource(plural).Name("delay").Param("fieldManager", "test").Body(manifest).DoRaw(p.ctx))(d)
 	}
 	pods := d.kube.CoreV1().Pods("writers")
