@@ -78,7 +78,7 @@ test-full: check-hosts deps-e2e deps-ansible deps-browser deps-lint build ## run
 test-night: deps-test deps-vm build ## run virtual machines, the race detector and fuzzing; for some steps: ONLY=names
 	@REPEAT=1 $(TIER) $(or $(ONLY),$(NIGHT_STEPS))
 
-test-release: check-hosts deps-e2e deps-vm deps-conformance build ## run the rehearsals of a year and of a release, upgrades from earlier releases, real add-ons, Debian 13 with cgroup v2, a site on arm64 and the conformance suites
+test-release: check-hosts deps-e2e deps-vm deps-conformance build ## run the rehearsals of a year and of a release, upgrades from the last release, real add-ons, Debian 13 with cgroup v2, a site on arm64 and the conformance suites
 	@$(TIER) $(or $(ONLY),$(RELEASE_STEPS))
 
 test-quick: check-hosts deps-test build ## run lint, the unit tests and a failover test with three servers
@@ -169,7 +169,7 @@ test-arm64: deps-test deps-vm deps-arm64 build ## build kelp for arm64, and run 
 # Regular expression for the names of the tests that test-upgrades runs.
 UPGRADES ?= TestRelease
 
-test-upgrades: check-hosts deps-e2e build ## build the earlier releases, and upgrade clusters of them; for one test: UPGRADES=name
+test-upgrades: check-hosts deps-e2e build ## build the last release, upgrade clusters of it, and start on the data of each format; for one test: UPGRADES=name
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=2h -run='$(value UPGRADES)'
 
 test-publish: check-hosts deps-e2e build ## publish the last commit as two signed releases on a local server; install, upgrade and roll back

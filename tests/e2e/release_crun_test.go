@@ -46,22 +46,15 @@ func TestCrunIsUpgradedUnderDatabase(t *testing.T) {
 	db.CheckFiles(t, s)
 }
 
-// The last release keeps the pods of a node that has chosen crun. A node of that release keeps runc, so the test
-// writes the record of a new installation: the release could not open the data of a real new installation.
-func TestReleaseKeepsPodsOfCrun(t *testing.T) { eachReleaseSince(t, 6, checkRollbackWithCrun) }
-
-func checkRollbackWithCrun(t *testing.T, r release) {
+// A pod that this version has started with crun keeps running after a rollback, and the last release deletes it.
+func TestReleaseKeepsPodsOfCrun(t *testing.T) {
 	scenario.NeedHosts(t, 1)
-	const record = scenario.DataDir + "/agent/runtime.json"
-	s := r.boot(t, "c-"+r.commit, "server", "")
+	s := lastRelease.boot(t, "crun-pods", "server", withoutGateway)
 	if err := s.InstallCrun(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	s.MustStartKelp(t)
 	startUnconfirmedUpgrade(t, s)
-	s.AwaitOutput(t, "grep -c runc "+record, "1")
-	s.MustWriteFile(t, record, `{"default": "crun"}`)
-	s.MustShell(t, "systemctl restart kelp")
 	pod := s.StartPortPod(t, "kept", 8101)
 	awaitRuntime(t, s, "web", "crun")
 	before := s.MustShell(t, "pgrep -x httpd")
@@ -71,5 +64,5 @@ func checkRollbackWithCrun(t *testing.T, r release) {
 	s.AwaitOutput(t, "kelp kubectl exec kept -- true; pgrep -x httpd", before)
 	pod.Delete(t)
 	s.StartPortPod(t, "later", 8101)
-	awaitRuntime(t, s, "web", "runc")
+	awaitRuntime(t, s, "web", "crun")
 }

@@ -4,9 +4,7 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"path"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -17,50 +15,41 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// A release writes the fixtures of a second cluster, if they are missing. Its server is restored from a
+// The last release writes the fixtures of a second cluster, if they are missing. Its server is restored from a
 // snapshot, and the volume disk of its agent goes back in time. That leaves two marked backups, a diverged
 // standby copy, their open alerts, and a history of these minutes.
 func TestReleaseHasFixturesOfFaults(t *testing.T) {
-	eachReleaseSince(t, 6, func(t *testing.T, r release) {
-		scenario.NeedHosts(t, 2)
-		dir := filepath.Join(fixturesDir, fmt.Sprintf("format%d", r.format))
-		if _, err := os.Stat(filepath.Join(dir, formatstest.Restored+".tar.zst")); err == nil { // it is written last
-			return
-		}
-		writeFixturesOfFaults(t, r, dir)
-		t.Logf("wrote %s: commit it", dir)
-	})
+	scenario.NeedHosts(t, 2)
+	writeIfMissing(t, formatstest.Restored, writeFixturesOfFaults)
 }
 
-func writeFixturesOfFaults(t *testing.T, r release, dir string) {
+func writeFixturesOfFaults(t *testing.T, r release) {
 	began := time.Now()
-	s := r.boot(t, fmt.Sprint(formatstest.Restored, r.format), "server", "disable: [gateway, gateway-api]\n")
+	s := r.bootWithBtrfs(t, fmt.Sprint(formatstest.Restored, r.format), "server", withoutGateway)
 	s.MustStartKelp(t)
-	agent := r.boot(t, fmt.Sprint(formatstest.Reverted, r.format), "agent", scenario.AgentConfig(s, s.AgentToken(t)))
+	agent := r.bootWithBtrfs(t, fmt.Sprint(formatstest.Reverted, r.format), "agent", scenario.AgentConfig(s, s.AgentToken(t)))
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Joined)
 
-	markBackups(t, r, s, agent)
-	work := r.startOngoing(t, standby.Manual, agent, s)
+	markBackups(t, s, agent)
+	work := startOngoing(t, standby.Manual, agent, s)
 	work.divergeCopy(t)
 	work.inbox.await(t,
 		"volume-shrank "+formatstest.WipedClaim,
 		"standby-diverged "+formatstest.MovedClaim,
 		"standby-diverged "+formatstest.CopiedClaim,
 	)
-	r.awaitMark(t, s, "before-loss")
 	printHistory(t, s, began)
 
 	agent.MustStopKelp(t)
 	s.MustStopKelp(t)
-	saveFixture(t, agent, filepath.Join(dir, formatstest.Reverted+".tar.zst"), "server storage")
+	saveFixture(t, agent, fixtureFile(r.format, formatstest.Reverted), "server storage")
 	const omitted = "--exclude='server/snapshots/*.snapshot*' --exclude='server/db/*.before-*' --exclude=server/manifests"
-	saveFixture(t, s, filepath.Join(dir, formatstest.Restored+".tar.zst"), omitted+" server storage "+formatstest.PrintedHistory)
+	saveFixture(t, s, fixtureFile(r.format, formatstest.Restored), omitted+" server storage "+formatstest.PrintedHistory)
 }
 
-// markBackups leaves two backups that must not expire. Both are from before a restore of the cluster,
-// because only such repositories get files with their marks.
-func markBackups(t *testing.T, r release, s, agent *scenario.Server) {
+// markBackups leaves two backups that must not expire. Both are from before a restore of the cluster.
+func markBackups(t *testing.T, s, agent *scenario.Server) {
 	t.Helper()
 	const wiped, moved = formatstest.WipedClaim, formatstest.MovedClaim
 	s.MakeNamespace(t, "old")
@@ -74,9 +63,7 @@ func markBackups(t *testing.T, r release, s, agent *scenario.Server) {
 	writeToVolume(t, s, moved, formatstest.Diverged)
 	s.MustShell(t, "kelp volume backup "+moved)
 	// Otherwise the claim would follow its directory after the restore.
-	pv := s.MustKubectl(t, "-n", "old", "get", "pvc", path.Base(moved), "-o", "jsonpath={.spec.volumeName}")
-	s.MustKubectl(t, "-n", "old", "delete", "pvc", path.Base(moved))
-	scenario.AwaitVolumeRemoved(t, s, s, pv, scenario.DataDir+"/storage/"+pv+"_old_"+path.Base(moved))
+	deleteIdleVolume(t, s, moved)
 	s.MustShell(t, "kelp volume purge --yes "+moved)
 
 	s.MustStopKelp(t)
@@ -85,7 +72,6 @@ func markBackups(t *testing.T, r release, s, agent *scenario.Server) {
 	s.MustStartKelp(t)
 	agent.MustStartKelp(t)
 	s.AwaitOutputWithin(t, scenario.VolumesBack, "kelp volume list "+moved+` -o json | grep -c '"diverged": *true'`, "1")
-	r.awaitMark(t, s, "diverged")
 	writeToVolume(t, s, wiped, "")
 	backUpVolumes(t, s)
 }
@@ -93,27 +79,35 @@ func markBackups(t *testing.T, r release, s, agent *scenario.Server) {
 // createIdleVolume creates a claim in the namespace old, with a file on a node and without a pod.
 func createIdleVolume(t *testing.T, s, node *scenario.Server, claim string) {
 	t.Helper()
+	createEmptyVolume(t, s, node, claim)
+	writeToVolume(t, node, claim, formatstest.BackedUp)
+}
+
+func createEmptyVolume(t *testing.T, s, node *scenario.Server, claim string) {
+	t.Helper()
 	manifests := fmt.Sprintf(scenario.PodWithVolumeOnNode, node.Name, "old")
 	s.Apply(t, strings.ReplaceAll(manifests, "disk-"+node.Name, path.Base(claim)))
 	s.AwaitPod(t, "old", "app=user-"+node.Name, scenario.PodUp)
 	s.MustKubectl(t, "-n", "old", "delete", "pod", "user-"+node.Name)
-	writeToVolume(t, node, claim, formatstest.BackedUp)
+}
+
+// deleteIdleVolume deletes a claim in the namespace old, and waits until its volume has left a server.
+func deleteIdleVolume(t *testing.T, s *scenario.Server, claim string) {
+	t.Helper()
+	name := path.Base(claim)
+	pv := s.MustKubectl(t, "-n", "old", "get", "pvc", name, "-o", "jsonpath={.spec.volumeName}")
+	s.MustKubectl(t, "-n", "old", "delete", "pvc", name)
+	scenario.AwaitVolumeRemoved(t, s, s, pv, scenario.DataDir+"/storage/"+pv+"_old_"+name)
+}
+
+// volumePattern returns a pattern of the shell for the directory of a claim.
+func volumePattern(claim string) string {
+	return scenario.DataDir + "/storage/pvc-*_" + strings.Replace(claim, "/", "_", 1)
 }
 
 func writeToVolume(t *testing.T, node *scenario.Server, claim, content string) {
 	t.Helper()
-	dir := scenario.DataDir + "/storage/pvc-*_" + strings.Replace(claim, "/", "_", 1)
-	node.MustShell(t, fmt.Sprintf("cd %s; printf %%s '%s' >%s", dir, content, formatstest.BackedUpFile))
-}
-
-// awaitMark waits until one repository has a file that marks a backup for a reason. Only format 6 writes it.
-func (r release) awaitMark(t *testing.T, s *scenario.Server, reason string) {
-	t.Helper()
-	if r.format != 6 {
-		return
-	}
-	files := scenario.DataDir + "/server/snapshots/volumes/*/kelp-marks/*." + reason
-	s.AwaitOutputWithin(t, scenario.VolumesBack, "ls "+files+" | wc -l", "1")
+	node.MustShell(t, fmt.Sprintf("cd %s; printf %%s '%s' >%s", volumePattern(claim), content, formatstest.BackedUpFile))
 }
 
 // divergeCopy lets the standby receive a write, and puts the disk of the primary back to before that write.

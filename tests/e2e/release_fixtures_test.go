@@ -25,70 +25,60 @@ import (
 // fixturesDir has data of each earlier release, for the unit tests of the migrations.
 const fixturesDir = "../../pkg/upgrade/formats/formatstest/testdata"
 
-// A release writes the fixtures that are missing: the data directories of a server with SQLite, of
-// a server that joined it later and of an agent, and a snapshot. Since format 3, the first server also
-// has the backup of a volume and an imported image. Since format 4, it has a volume in its trash, and
-// fills a bucket. Since format 5, it has an open alert, and the standby copy of a volume of the agent.
-// Since format 6, the second server has alerts that it has sent without a quorum.
-func TestReleaseHasFixtures(t *testing.T) {
-	eachRelease(t, func(t *testing.T, r release) {
-		scenario.NeedHosts(t, 4)
-		dir := filepath.Join(fixturesDir, fmt.Sprintf("format%d", r.format))
-		if _, err := os.Stat(filepath.Join(dir, "joined.tar.zst")); err == nil { // it is written last
-			return
-		}
-		writeFixtures(t, r, dir)
-		t.Logf("wrote %s: commit it", dir)
-	})
+// withoutGateway is the configuration of the servers of fixtures. The definitions of the gateway are larger than
+// everything else.
+const withoutGateway = "disable: [gateway, gateway-api]\n"
+
+// fixtureFile returns the path of the archive with a machine of a format.
+func fixtureFile(format int, machine string) string {
+	return filepath.Join(fixturesDir, fmt.Sprint("format", format), machine+".tar.zst")
 }
 
-func writeFixtures(t *testing.T, r release, dir string) {
-	config := ""
-	if r.format > 1 {
-		config = "disable: [gateway]\n" // its definitions are larger than everything else
+// writeIfMissing lets the last release write the fixtures of a cluster, unless the one that it writes last exists.
+func writeIfMissing(t *testing.T, last string, write func(*testing.T, release)) {
+	file := fixtureFile(lastRelease.format, last)
+	if _, err := os.Stat(file); err == nil {
+		return
 	}
-	if r.format > 2 {
-		config = "disable: [gateway, gateway-api]\n"
-	}
-	s := r.boot(t, fmt.Sprint("first", r.format), "server", config)
+	write(t, lastRelease)
+	t.Logf("wrote fixtures to %s: commit them", filepath.Dir(file))
+}
+
+// The last release writes its fixtures, if they are missing: the data directories of a server with SQLite, of
+// a server that joined it later and of an agent, a snapshot and a bucket. The first server has the backup of a
+// volume, an imported image, a volume in its trash, an open alert, and the standby copy of a volume of the
+// agent. The second server has alerts that it has sent without a quorum.
+func TestReleaseHasFixtures(t *testing.T) {
+	scenario.NeedHosts(t, 3)
+	writeIfMissing(t, formatstest.Joined, writeFixtures)
+}
+
+func writeFixtures(t *testing.T, r release) {
+	s := r.bootWithBtrfs(t, fmt.Sprint("first", r.format), "server", withoutGateway)
 	s.MustStartKelp(t)
-	agent := r.boot(t, fmt.Sprint("agent", r.format), "agent", scenario.AgentConfig(s, s.AgentToken(t))+"node: {taints: ['old=yes:PreferNoSchedule']}\n")
+	agent := r.bootWithBtrfs(t, fmt.Sprint("agent", r.format), "agent", scenario.AgentConfig(s, s.AgentToken(t))+oldTaint)
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Joined)
-	agentFiles := "server"
-	if r.format > 4 {
-		r.startOngoing(t, standby.Manual, agent, s)
-		agentFiles += " storage"
-	}
-	data := r.fill(t, s, s)
-	if r.format > 2 {
-		backUpVolumes(t, s)
-		s.MustShell(t, "kelp image import "+saveSmallImage(t, s))
-	}
-	files := "server created-token old.snapshot.zst"
-	if r.format > 3 {
-		fillTrash(t, s, s)
-		files += " storage"
-	}
+	startOngoing(t, standby.Manual, agent, s)
+	data := storeOldData(t, s, s)
+	backUpVolumes(t, s)
+	s.MustShell(t, "kelp image import "+saveSmallImage(t, s))
+	fillTrash(t, s, s)
 	s.MustWriteFile(t, scenario.DataDir+"/created-token", data.token)
 	s.MustShell(t, "cp "+data.snapshot+" "+scenario.DataDir+"/old.snapshot.zst")
 	s.MustStopKelp(t)
-	saveFixture(t, s, filepath.Join(dir, "server.tar.zst"), "--exclude='server/snapshots/*.snapshot*' "+files)
+	saveFixture(t, s, fixtureFile(r.format, formatstest.Server), "--exclude='server/snapshots/*.snapshot*' server created-token old.snapshot.zst storage")
 	s.MustStartKelp(t)
-	if r.format > 3 {
-		fillBucket(t, s, filepath.Join(dir, "bucket.tar.zst"))
-	}
+	fillBucket(t, s, fixtureFile(r.format, "bucket"))
 
-	second := r.boot(t, fmt.Sprint("second", r.format), "server", scenario.ServerConfig(s, s.ServerToken(t)))
+	second := r.bootWithBtrfs(t, fmt.Sprint("second", r.format), "server", scenario.ServerConfig(s, s.ServerToken(t)))
 	second.MustStartKelp(t)
 	s.AwaitVoters(t, scenario.Soon, 1, 1)
 	agent.MustStopKelp(t)
-	if r.format > 5 {
-		alertWithoutQuorum(t, s, second)
-	}
+	alertWithoutQuorum(t, s, second)
 	second.MustStopKelp(t)
-	saveFixture(t, agent, filepath.Join(dir, "agent.tar.zst"), agentFiles)
-	saveFixture(t, second, filepath.Join(dir, "joined.tar.zst"), "--exclude=member --exclude=server/manifests server")
+	saveFixture(t, agent, fixtureFile(r.format, formatstest.Agent), "server storage")
+	saveFixture(t, second, fixtureFile(r.format, formatstest.Joined), "--exclude=member --exclude=server/manifests server")
 }
 
 // alertWithoutQuorum stops the only voter, and waits until the other server has recorded its alert about that.
@@ -114,6 +104,7 @@ func fillBucket(t *testing.T, s *scenario.Server, file string) {
 	bucket.SaveWithVolumes(t, s, 1)
 	s.MustStopKelp(t)
 	saveArchive(t, bucket.Server, file, "tar -c -C /var/tmp/store/backups "+formatstest.BucketFolder)
+	scenario.Destroy(t, bucket.Server)
 	s.MustShell(t, "rm "+dropIn)
 	s.MustStartKelp(t)
 }
@@ -146,7 +137,7 @@ func saveSmallImage(t *testing.T, s *scenario.Server) string {
 // itself in agent/.
 func saveFixture(t *testing.T, s *scenario.Server, file, args string) {
 	t.Helper()
-	saveArchive(t, s, file, "cd "+scenario.DataDir+" && tar -c --exclude='agent/containerd*' --exclude=agent/restic-cache "+args+" agent $(ls version.json format.json 2>/dev/null)")
+	saveArchive(t, s, file, "cd "+scenario.DataDir+" && tar -c --exclude='agent/containerd*' --exclude=agent/restic-cache "+args+" agent version.json format.json")
 }
 
 // saveArchive compresses the output of a script on the host into a file of this machine.

@@ -22,27 +22,8 @@ type release struct {
 	commit string
 }
 
-var releases = []release{
-	{1, "8f89735"},
-	{2, "4218dfd"},
-	{3, "65a0f96"},
-	{4, "6e60a73"},
-	{5, "3cfd3c8"},
-	{6, "25cc76f"},
-}
-
-// eachRelease runs a subtest for each release. Its name is the commit, so -run=TestRelease/COMMIT
-// builds and tests only that release.
-func eachRelease(t *testing.T, test func(*testing.T, release)) { eachReleaseSince(t, 1, test) }
-
-// eachReleaseSince is like eachRelease, without the releases before a format.
-func eachReleaseSince(t *testing.T, format int, test func(*testing.T, release)) {
-	for _, r := range releases {
-		if r.format >= format {
-			t.Run(r.commit, func(t *testing.T) { test(t, r) })
-		}
-	}
-}
+// lastRelease is the only release from which a cluster is upgraded node by node.
+var lastRelease = release{format: 7, commit: "da8414d7"}
 
 // Paths of the binaries on a host.
 const (
@@ -62,8 +43,7 @@ func (r release) build(t *testing.T) string {
 	return filepath.Join(strings.TrimSpace(string(dir)), "bin", "kelp")
 }
 
-// boot boots a host on which the release is installed, but not started. Since format 5, its volumes are
-// on btrfs, which standby copies need.
+// boot boots a host on which the release is installed, but not started.
 func (r release) boot(t *testing.T, name, command, config string) *scenario.Server {
 	t.Helper()
 	h, err := scenario.Env.Lab.Boot(t.Context(), hosts.Spec{Name: name, Bind: map[string]string{oldKelp: r.build(t), newKelp: scenario.Env.Binary}})
@@ -72,9 +52,6 @@ func (r release) boot(t *testing.T, name, command, config string) *scenario.Serv
 	}
 	s := &scenario.Server{Host: h}
 	s.StopAfter(t)
-	if r.format > 4 {
-		s.MustMountBtrfs(t)
-	}
 	s.MustShell(t, "cp "+oldKelp+" "+hosts.KelpPath)
 	if err := h.InstallKelp(t.Context(), command, config); err != nil {
 		t.Fatal(err)
@@ -87,6 +64,30 @@ func (r release) boot(t *testing.T, name, command, config string) *scenario.Serv
 	return s
 }
 
+// bootWithBtrfs is like boot, with the volumes on btrfs, which standby copies need.
+func (r release) bootWithBtrfs(t *testing.T, name, command, config string) *scenario.Server {
+	t.Helper()
+	s := r.boot(t, name, command, config)
+	s.MustMountBtrfs(t)
+	return s
+}
+
+// versionOf returns the version of a binary on a host.
+func versionOf(t *testing.T, s *scenario.Server, binary string) string {
+	t.Helper()
+	return strings.Fields(s.MustShell(t, binary+" --version"))[1]
+}
+
+// checkRunning checks that all machines are ready with the version of a binary.
+func checkRunning(t *testing.T, binary string, machines ...*scenario.Server) {
+	t.Helper()
+	for _, s := range machines {
+		if got, want := s.Version(t), versionOf(t, s, binary); got != want {
+			t.Fatalf("%s runs kelp %s, want %s", s.Name, got, want)
+		}
+	}
+}
+
 // replaceKelp stops kelp and replaces its binary, as a package does.
 func replaceKelp(t *testing.T, s *scenario.Server, with string) {
 	t.Helper()
@@ -97,32 +98,33 @@ func replaceKelp(t *testing.T, s *scenario.Server, with string) {
 const oldManifest = `
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: %s, namespace: default}
+metadata: {name: app, namespace: default}
 data: {key: applied}
 `
 
 // oldData is what a test has stored with an earlier release.
 type oldData struct {
-	release
 	token    string // created with kelp token create
 	snapshot string // its path on the server
 	ca       string // the server CA, after a rotation
 	nodes    []*scenario.Server
 }
 
-// fill stores data of each kind, with pods and volumes on some nodes.
-func (r release) fill(t *testing.T, s *scenario.Server, nodes ...*scenario.Server) oldData {
+// storeObjects stores a Secret, a token and a manifest, and rotates the keys of the Secrets and the CAs.
+func storeObjects(t *testing.T, s *scenario.Server) (token string) {
 	t.Helper()
-	d := oldData{release: r, nodes: nodes}
 	s.MustKubectl(t, "create", "secret", "generic", "precious", "--from-literal=password=swordfish")
 	s.MustShell(t, "kelp secrets-encrypt rotate; kelp certificate rotate-ca")
-	d.token = s.MustShell(t, "kelp token create --ttl=0 --description=kept")
-	s.MustWriteFile(t, scenario.ManifestsDir+"/app.yaml", fmt.Sprintf(oldManifest, "app"))
+	token = s.MustShell(t, "kelp token create --ttl=0 --description=kept")
+	s.MustWriteFile(t, scenario.ManifestsDir+"/app.yaml", oldManifest)
 	s.AwaitValue(t, scenario.Soon, "app", "applied")
-	if r.format == 1 { // later releases package a manifest with this name
-		s.MustWriteFile(t, scenario.ManifestsDir+"/gateway.yaml", fmt.Sprintf(oldManifest, "own-gateway"))
-		s.AwaitValue(t, scenario.Soon, "own-gateway", "applied")
-	}
+	return token
+}
+
+// storeOldData stores data of each kind, with pods and volumes on some nodes.
+func storeOldData(t *testing.T, s *scenario.Server, nodes ...*scenario.Server) oldData {
+	t.Helper()
+	d := oldData{token: storeObjects(t, s), nodes: nodes}
 	s.MakeNamespace(t, "old")
 	for _, n := range nodes {
 		s.Apply(t, fmt.Sprintf(scenario.PodWithVolumeOnNode, n.Name, "old"))
@@ -132,9 +134,14 @@ func (r release) fill(t *testing.T, s *scenario.Server, nodes ...*scenario.Serve
 		s.AwaitPod(t, "old", "app=user-"+n.Name, scenario.PodUp)
 		s.MustKubectl(t, "-n", "old", "exec", "user-"+n.Name, "--", "sh", "-c", "echo precious >/data/file")
 	}
-	d.ca = s.MustShell(t, "cat "+scenario.DataDir+"/server/tls/server-ca.crt")
+	d.ca = serverCAOf(t, s)
 	d.snapshot = s.SaveSnapshot(t, "old")
 	return d
+}
+
+func serverCAOf(t *testing.T, s *scenario.Server) string {
+	t.Helper()
+	return s.MustShell(t, "cat "+scenario.TLSDir+"server-ca.crt")
 }
 
 // checkObjects checks the data that a snapshot contains.
@@ -143,7 +150,7 @@ func (d oldData) checkObjects(t *testing.T, s *scenario.Server) {
 	s.AwaitOutput(t, "kelp kubectl get secret precious -o jsonpath={.data.password} | base64 -d", "swordfish")
 	s.AwaitOutput(t, "kelp token list | grep -c kept", "1")
 	s.AwaitValue(t, scenario.Soon, "app", "applied")
-	if ca := s.MustShell(t, "cat "+scenario.DataDir+"/server/tls/server-ca.crt"); ca != d.ca {
+	if ca := serverCAOf(t, s); ca != d.ca {
 		t.Errorf("%s has another server CA than before:\n%s", s.Name, ca)
 	}
 }
@@ -158,31 +165,27 @@ func (d oldData) check(t *testing.T, s *scenario.Server, namespace string) {
 		s.AwaitOutput(t, "kelp kubectl -n old exec user-"+n.Name+" -- cat /data/file", "precious")
 		s.AwaitOutput(t, "kelp kubectl -n "+namespace+" exec on-"+n.Name+" -- web get http://on-"+n.Name+".old/ | grep -c 'hello from'", "1")
 	}
-	hosts.Eventually(t, scenario.Ready, "all manifests are applied", func(ctx context.Context) error {
-		out, err := s.Shell(ctx, "kelp kubectl -n kube-system get addons --no-headers -o custom-columns=:metadata.name,:status.state | grep -v Applied || true")
-		if err == nil && strings.TrimSpace(out) != "" {
-			err = fmt.Errorf("not applied: %s", out)
-		}
-		return err
-	})
-	if d.format == 1 {
-		s.AwaitValue(t, scenario.Soon, "own-gateway", "applied")
-	}
+	awaitManifestsApplied(t, s)
 }
 
-// awaitMigrated waits until the server has completed all migrations.
+func awaitManifestsApplied(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	const states = "kelp kubectl -n kube-system get addons --no-headers -o custom-columns=:status.state | sort -u"
+	s.AwaitOutputWithin(t, scenario.Ready, states, "Applied")
+}
+
+// awaitMigrated waits until the cluster state and the data directory of a server have this version's format.
 func awaitMigrated(t *testing.T, s *scenario.Server) {
 	t.Helper()
-	hosts.Eventually(t, scenario.Ready, "the cluster state is migrated", func(ctx context.Context) error {
-		out, err := s.Shell(ctx, "kelp status --components | grep migrations-api; cat "+scenario.DataDir+"/format.json; kelp kubectl -n kube-system get secrets,configmaps,deployments -o name")
-		for _, old := range []string{"previous format", "kelp-token-", "kelp-node-", "kelp-settings", "local-path-provisioner", "metrics-server"} {
-			if err == nil && strings.Contains(out, old) {
-				err = fmt.Errorf("%s remains:\n%s", old, out)
-			}
-		}
-		return err
-	})
-	s.AwaitOutput(t, `sed -n 's/.*"format": *\([0-9]*\).*/\1/p' `+scenario.DataDir+"/format.json", fmt.Sprint(datadir.Current))
+	awaitFormat(t, s, datadir.Current)
+	const message = "kelp status --components | grep ^migrations-api | grep -o 'format [0-9]*'"
+	s.AwaitOutputWithin(t, scenario.Ready, message, fmt.Sprint("format ", datadir.Current))
+}
+
+// awaitFormat waits until the data directory has a format.
+func awaitFormat(t *testing.T, s *scenario.Server, format int) {
+	t.Helper()
+	s.AwaitOutput(t, `sed -n 's/.*"format": *\([0-9]*\).*/\1/p' `+scenario.DataDir+"/format.json", fmt.Sprint(format))
 }
 
 // logged returns a condition that holds when kelp has logged a message.

@@ -39,7 +39,7 @@ spec:
 `
 
 // ongoing is work that an earlier release has begun, and that this version must continue: a standby copy
-// and an open alert. It is nil before format 5, and its checks then do nothing.
+// and an open alert.
 type ongoing struct {
 	server *scenario.Server // runs the commands
 	inbox  *alertInbox
@@ -52,11 +52,8 @@ type ongoing struct {
 
 // startOngoing runs the ledger on an agent, and lets a Job fail. It returns when one of the servers has
 // the standby copy, and the webhook has the alert.
-func (r release) startOngoing(t *testing.T, mode standby.Mode, agent *scenario.Server, servers ...*scenario.Server) *ongoing {
+func startOngoing(t *testing.T, mode standby.Mode, agent *scenario.Server, servers ...*scenario.Server) *ongoing {
 	t.Helper()
-	if r.format < 5 {
-		return nil
-	}
 	s := servers[0]
 	inbox, url := newAlertInbox(t)
 	o := &ongoing{server: s, inbox: inbox, mode: mode, primary: agent, written: formatstest.Copied}
@@ -75,10 +72,16 @@ func (r release) startOngoing(t *testing.T, mode standby.Mode, agent *scenario.S
 	o.pair = agent.MustShell(t, "ls "+pairsDir+"/send")
 
 	inbox.await(t, jobAlertStarted+formatstest.FailedJob)
-	// A server that stops before it has recorded a message may send it again. No command shows that record.
-	recorded := `"object":"Job/default/` + formatstest.FailedJob + `"[^}]*"told"`
-	s.AwaitOutput(t, "LC_ALL=C grep -rqa '"+recorded+"' "+scenario.DataDir+"/server/db && echo recorded", "recorded")
+	awaitAlertRecorded(t, s, "Job/default/"+formatstest.FailedJob)
 	return o
+}
+
+// awaitAlertRecorded waits until a server has recorded that it has sent an alert about an object. A server that
+// stops before that may send it again. No command shows that record.
+func awaitAlertRecorded(t *testing.T, s *scenario.Server, object string) {
+	t.Helper()
+	recorded := `"object":"` + object + `"[^}]*"told"`
+	s.AwaitOutput(t, "LC_ALL=C grep -rqa '"+recorded+"' "+scenario.DataDir+"/server/db && echo recorded", "recorded")
 }
 
 // awaitCopied waits until the standby has all writes. In the mode auto, it must also be armed.
@@ -99,9 +102,6 @@ func (o *ongoing) awaitCopied(t *testing.T) (v pgtest.Volume) {
 // A restart of the pod would show in that file.
 func (o *ongoing) checkCopying(t *testing.T, word string) {
 	t.Helper()
-	if o == nil {
-		return
-	}
 	const file = "/data/" + formatstest.CopiedFile
 	o.server.AwaitOutput(t, "kelp kubectl exec ledger-0 -- cat "+file, o.written)
 	o.server.MustKubectl(t, "exec", "ledger-0", "--", "sh", "-c", "printf "+word+", >>"+file)
@@ -113,32 +113,23 @@ func (o *ongoing) checkCopying(t *testing.T, word string) {
 // checkFailover cuts the primary off, and waits until the pod has started on the copy.
 func (o *ongoing) checkFailover(t *testing.T) {
 	t.Helper()
-	if o == nil {
-		return
-	}
 	o.awaitCopied(t)
 	plug := unplug(t, o.primary)
 	defer plug()
 	o.standby.AwaitOutputWithin(t, scenario.FailedOver, "cat "+ledgerLog, o.written+"start,")
 }
 
-// failAnotherJob prepares checkAlertEnds. An alert takes as long to start as to end, so the alert of this
+// failAnotherJob prepares endAlert. An alert takes as long to start as to end, so the alert of this
 // Job shows that the new version has had the time to end or repeat the old one.
 func (o *ongoing) failAnotherJob(t *testing.T) {
 	t.Helper()
-	if o == nil {
-		return
-	}
 	o.server.Apply(t, fmt.Sprintf(jobThatFails, laterJob))
 }
 
-// checkAlertEnds checks that the old alert is open until its Job is deleted, and that the webhook gets its
-// start and its end once.
-func (o *ongoing) checkAlertEnds(t *testing.T) {
+// endAlert checks that the old alert is still open, and deletes its Job. The returned function checks that the
+// webhook gets its start and its end once. The end takes minutes, in which other checks can run.
+func (o *ongoing) endAlert(t *testing.T) (checkEnded func()) {
 	t.Helper()
-	if o == nil {
-		return
-	}
 	const started = jobAlertStarted + formatstest.FailedJob
 	const ended = jobAlertEnded + formatstest.FailedJob
 	o.inbox.await(t, jobAlertStarted+laterJob)
@@ -146,10 +137,13 @@ func (o *ongoing) checkAlertEnds(t *testing.T) {
 		t.Fatal("the alert has ended, although its Job still exists")
 	}
 	o.server.MustKubectl(t, "delete", "job", formatstest.FailedJob)
-	o.inbox.await(t, ended)
-	for _, message := range []string{started, ended} {
-		if n := strings.Count(o.inbox.String(), message); n != 1 {
-			t.Errorf("the webhook has received %q %d times, want once", message, n)
+	return func() {
+		t.Helper()
+		o.inbox.await(t, ended)
+		for _, message := range []string{started, ended} {
+			if n := strings.Count(o.inbox.String(), message); n != 1 {
+				t.Errorf("the webhook has received %q %d times, want once", message, n)
+			}
 		}
 	}
 }

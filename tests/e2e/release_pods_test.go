@@ -9,14 +9,12 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// Pods with host ports and bandwidth limits keep running during an upgrade of a release and its
-// rollback. Each version deletes the pods of the other, whose shims then end.
-func TestReleaseSharesPodsWithThisVersion(t *testing.T) { eachReleaseSince(t, 4, checkSharedPods) }
-
-func checkSharedPods(t *testing.T, r release) {
+// Pods with host ports and bandwidth limits keep running during an upgrade of the last release and
+// its rollback. Each version deletes the pods of the other, whose shims then end.
+func TestReleaseSharesPodsWithThisVersion(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	const installedShim = "readlink -f " + scenario.DataDir + "/bin/containerd-shim-runc-v2"
-	s := r.boot(t, "p-"+r.commit, "server", "")
+	s := lastRelease.boot(t, "shared-pods", "server", "")
 	s.MustStartKelp(t)
 	old := s.StartPortPod(t, "old", 8101)
 	oldShim := s.MustShell(t, installedShim)

@@ -3,112 +3,86 @@
 package e2e
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
-	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// A server with SQLite and an agent of each earlier release are upgraded, and keep their data.
-func TestReleaseWithSQLiteIsUpgraded(t *testing.T) { eachRelease(t, checkUpgradeWithSQLite) }
+// oldTaint is a setting of an agent. The upgraded agent lacks it.
+const oldTaint = "node: {taints: ['old=yes:PreferNoSchedule']}\n"
 
-func checkUpgradeWithSQLite(t *testing.T, r release) {
+// A server with SQLite and an agent of the last release are upgraded, and keep their data. A failed start rolls
+// back. After a confirmed start, the snapshot from before the upgrade is the way back.
+func TestReleaseWithSQLiteIsUpgraded(t *testing.T) {
 	scenario.NeedHosts(t, 3)
-	const taint = "node: {taints: ['old=yes:PreferNoSchedule']}\n"
-	s := r.boot(t, "s-"+r.commit, "server", "")
+	s := lastRelease.bootWithBtrfs(t, "old-server", "server", "")
 	s.MustStartKelp(t)
-	agent := r.boot(t, "a-"+r.commit, "agent", scenario.AgentConfig(s, s.AgentToken(t))+taint)
+	agent := lastRelease.bootWithBtrfs(t, "old-agent", "agent", scenario.AgentConfig(s, s.AgentToken(t))+oldTaint)
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Joined)
-	data := r.fill(t, s, s, agent)
-	if r.format > 2 {
-		backUpVolumes(t, s)
-		importImage(t, s, oldImage, "old")
-	}
-	if r.format > 3 {
-		fillTrash(t, s, agent)
-	}
-	work := r.startOngoing(t, standby.Manual, agent, s)
+	work := startOngoing(t, standby.Manual, agent, s)
+	data := storeOldData(t, s, s, agent)
+	backUpVolumes(t, s)
+	importImage(t, s, oldImage, "old")
+	fillTrash(t, s, agent)
 
-	checkRollbackAfterMigration(t, s, data)
+	checkFailedStartRollsBack(t, s, data)
 	work.checkCopying(t, "rolled-back")
-	if out, _ := s.Upgrade(t, newKelp); out.Code != 0 {
-		t.Fatalf("kelp upgrade: %+v", out)
+	out, _ := s.Upgrade(t, "-o", "json", newKelp)
+	var upgrade outcome
+	if err := json.Unmarshal([]byte(out.Stdout), &upgrade); err != nil || out.Code != 0 {
+		t.Fatalf("kelp upgrade: %+v, %v", out, err)
 	}
 	work.failAnotherJob(t)
 	work.checkCopying(t, "server-upgraded")
 	replaceKelp(t, agent, newKelp)
-	agent.MustWriteFile(t, "/etc/kelp/config.yaml", fmt.Sprintf("server: https://%s:6443\n", s.Address)) // it needs no token
+	agent.MustWriteFile(t, scenario.ConfigFile, fmt.Sprintf("server: https://%s:6443\n", s.Address)) // it needs no token
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Joined)
 	work.checkCopying(t, "agent-upgraded")
-	data.check(t, s, "new")
+	data.check(t, s, newNamespace)
 	awaitMigrated(t, s)
 	s.AwaitOutput(t, "kelp kubectl get node "+agent.Name+" -o jsonpath={.spec.taints}", "")
 	s.AwaitOutput(t, "kelp kubectl top node --no-headers | grep -vc unknown", "2")
 
-	if r.format > 2 {
-		t.Run("an old volume backup restores", func(t *testing.T) { checkOldVolumeBackup(t, s, agent) })
-		t.Run("an imported image runs", func(t *testing.T) { checkVersion(t, s, agent, oldImage, "Always", "old") })
-	}
-	if r.format > 3 {
-		t.Run("a volume in the old trash comes back", func(t *testing.T) { checkOldTrash(t, s, agent) })
-	}
+	checkAlertEnded := work.endAlert(t)
+	t.Run("a rollback is refused", func(t *testing.T) { checkRollbackIsRefused(t, s) })
+	t.Run("an old volume backup restores", func(t *testing.T) { checkOldVolumeBackup(t, s, agent) })
+	t.Run("an imported image runs", func(t *testing.T) { checkVersion(t, s, agent, oldImage, "Always", "old") })
+	t.Run("a volume in the old trash comes back", func(t *testing.T) { checkOldTrash(t, s, agent) })
 	t.Run("an old token is valid", func(t *testing.T) {
-		late := scenario.OwnHost(t, scenario.SpecNamed("l-"+r.commit), "agent", scenario.AgentConfig(s, data.token))
+		late := scenario.OwnHost(t, scenario.SpecNamed("late-agent"), "agent", scenario.AgentConfig(s, data.token))
 		late.MustStartKelp(t)
 		s.AwaitNode(t, late.Name, scenario.Joined)
 	})
-	work.checkAlertEnds(t)
+	checkAlertEnded()
+	agent.MustStopKelp(t)
 	t.Run("an old snapshot restores", func(t *testing.T) { checkOldSnapshot(t, s, data) })
+	t.Run("the last release restores its own snapshot", func(t *testing.T) {
+		checkWayBack(t, s, data, upgrade.Snapshot)
+		s.AwaitOutput(t, printTrialSecret, "trial")
+		s.AwaitOutputWithin(t, 2*scenario.Ready, "kelp kubectl -n old exec user-"+s.Name+" -- cat /data/file", "precious")
+	})
 }
 
-// checkRollbackAfterMigration lets the new version run without being confirmed, and returns to the
-// old one. What both have stored meanwhile must survive.
-func checkRollbackAfterMigration(t *testing.T, s *scenario.Server, data oldData) {
-	t.Helper()
-	old := s.Version(t)
-	startUnconfirmedUpgrade(t, s)
-	s.MustKubectl(t, "create", "secret", "generic", "on-trial", "--from-literal=password=trial")
-	s.MustShell(t, "kelp upgrade --rollback; rm -r "+hosts.KelpPath+".keep")
-	if now := s.Version(t); now != old {
-		t.Fatalf("after the rollback, the version is %s, want %s", now, old)
-	}
-	data.checkObjects(t, s)
-	s.AwaitOutput(t, "kelp kubectl get secret on-trial -o jsonpath={.data.password} | base64 -d", "trial")
-	s.MustShell(t, "kelp secrets-encrypt rotate") // the next upgrade must migrate this key, too
-}
-
-func startUnconfirmedUpgrade(t *testing.T, s *scenario.Server) {
-	t.Helper()
-	// The confirmation needs this name for a link.
-	s.MustShell(t, "mkdir -p "+hosts.KelpPath+".keep/blocked; systemd-run --quiet kelp upgrade --timeout=20m "+newKelp)
-	hosts.Eventually(t, 2*scenario.Ready, "the new version is ready", logged(s, "failed to complete upgrade"))
-}
-
-// checkOldSnapshot restores a snapshot of the old release on its server after a rotation of the CAs,
+// checkOldSnapshot restores a snapshot of the last release on its server after a rotation of the CAs,
 // and on a new server with etcd.
 func checkOldSnapshot(t *testing.T, s *scenario.Server, data oldData) {
-	fresh := scenario.OwnServer(t, scenario.SpecNamed("r-"+data.commit), "datastore: {kind: etcd}\n")
+	fresh := scenario.OwnServer(t, scenario.SpecNamed("new-server"), "datastore: {kind: etcd}\n")
 	fresh.MustWriteFile(t, "/root/token", s.ServerToken(t))
 	if _, err := fresh.RunInput(t.Context(), s.MustShell(t, "base64 "+data.snapshot), "sh", "-c", "base64 -d >/root/old.snapshot"); err != nil {
 		t.Fatal(err)
 	}
 	s.MustShell(t, "kelp kubectl delete secret precious; kelp certificate rotate-ca; kelp snapshot verify "+data.snapshot)
 	s.MustStopKelp(t)
-	restore := "kelp snapshot restore "
-	if data.format == 1 {
-		s.CheckError(t, "no authentication code", "snapshot", "restore", data.snapshot)
-		restore += "--token-file=" + scenario.DataDir + "/server/token "
-	}
-	s.MustShell(t, restore+data.snapshot)
+	s.MustShell(t, "kelp snapshot restore "+data.snapshot)
 	s.MustStartKelp(t)
 	rotated := data
-	rotated.ca = s.MustShell(t, "cat "+scenario.DataDir+"/server/tls/server-ca.crt")
+	rotated.ca = serverCAOf(t, s)
 	rotated.checkObjects(t, s)
 	s.MustStopKelp(t)
 
@@ -120,103 +94,73 @@ func checkOldSnapshot(t *testing.T, s *scenario.Server, data oldData) {
 // threeOldServers starts three servers and an agent of a release.
 func threeOldServers(t *testing.T, r release) (servers []*scenario.Server, agent *scenario.Server) {
 	t.Helper()
-	one := r.boot(t, "one-"+r.commit, "server", "")
+	one := r.bootWithBtrfs(t, "old-one", "server", "")
 	one.MustStartKelp(t)
 	servers = []*scenario.Server{one}
-	for _, name := range []string{"two-", "three-"} {
-		s := r.boot(t, name+r.commit[:3], "server", scenario.ServerConfig(one, one.ServerToken(t)))
+	for _, name := range []string{"old-two", "old-three"} {
+		s := r.bootWithBtrfs(t, name, "server", scenario.ServerConfig(one, one.ServerToken(t)))
 		s.MustStartKelp(t)
 		servers = append(servers, s)
 	}
-	agent = r.boot(t, "ha-"+r.commit, "agent", scenario.AgentConfig(one, one.AgentToken(t)))
+	agent = r.bootWithBtrfs(t, "old-agent", "agent", scenario.AgentConfig(one, one.AgentToken(t)))
 	agent.MustStartKelp(t)
 	one.AwaitVoters(t, 3*scenario.Soon, 3, 0)
 	for _, s := range append(servers, agent) {
 		one.AwaitNode(t, s.Name, scenario.Joined)
 	}
-	return servers, agent
+	return slices.Clip(servers), agent
 }
 
-// Three servers and an agent of each earlier release are upgraded, and keep their data.
+// kelp upgrade --cluster of the last release upgrades three servers and an agent under constant writes, and a
+// site keeps its route. In the first attempt, one server fails to start, and rolls back. After the second, the
+// snapshot from before the upgrade is the way back.
 func TestReleaseWithEtcdIsUpgraded(t *testing.T) {
-	eachRelease(t, func(t *testing.T, r release) {
-		scenario.NeedThreeServers(t)
-		if r.format == 1 {
-			checkUpgradeOfStoppedCluster(t, r)
-			return
-		}
-		checkClusterUpgrade(t, r)
-	})
-}
-
-// checkUpgradeOfStoppedCluster stops three servers with format 1, and starts them with this version. The
-// first release can restore the snapshot from before the migration.
-func checkUpgradeOfStoppedCluster(t *testing.T, r release) {
-	servers, agent := threeOldServers(t, r)
+	scenario.NeedThreeServers(t)
+	servers, agent := threeOldServers(t, lastRelease)
+	all := append(servers, agent)
 	one := servers[0]
-	data := r.fill(t, one, servers[1], agent)
-	// The leader stops last. In format 1, a new leader prunes the objects of manifests that it lacks.
-	for _, s := range slices.Backward(servers) {
-		replaceKelp(t, s, newKelp)
-	}
-	for _, s := range servers {
-		s.MustShell(t, "systemctl start --no-block kelp")
-	}
-	one.AwaitVoters(t, 3*scenario.Soon, 3, 0)
-	replaceKelp(t, agent, newKelp)
-	agent.MustStartKelp(t)
-	data.check(t, one, "new")
-	for _, s := range servers {
-		data.checkObjects(t, s)
-		awaitMigrated(t, s)
-		s.AwaitOutput(t, "kelp kubectl -n old exec user-"+agent.Name+" -- cat /data/file", "precious") // with the same kubelet CA
-	}
-	one.AwaitOutput(t, "kelp status | grep -c '3 servers, 1 agent, all ready'", "1")
-
-	for _, s := range append(servers, agent) {
-		s.MustStopKelp(t)
-	}
-	saved := one.MustShell(t, "ls "+scenario.DataDir+"/server/snapshots/before-upgrade-*.zst")
-	replaceKelp(t, one, oldKelp)
-	one.MustShell(t, "mkdir /root/new; mv "+scenario.DataDir+"/server "+scenario.DataDir+"/agent/tls "+scenario.DataDir+"/agent/cluster.json /root/new")
-	one.MustShell(t, "kelp snapshot restore --token-file=/root/new/server/token "+strings.Replace(saved, scenario.DataDir, "/root/new", 1))
-	one.MustShell(t, "install -D -t "+scenario.ManifestsDir+" /root/new/server/manifests/app.yaml")
-	one.MustStartKelp(t)
-	data.checkObjects(t, one)
-}
-
-// checkClusterUpgrade lets kelp upgrade --cluster of a release upgrade three servers and an agent under
-// constant writes. A site keeps its route.
-func checkClusterUpgrade(t *testing.T, r release) {
-	servers, agent := threeOldServers(t, r)
-	one := servers[0]
-	data := r.fill(t, one, servers[1], agent)
+	work := startOngoing(t, standby.Auto, agent, servers...)
+	data := storeOldData(t, one, servers[1], agent)
 	one.MustKubectl(t, "-n", "old", "create", "ingress", "site", "--rule=site.example.com/*=on-"+agent.Name+":80")
 	site := "curl -sf -H 'Host: site.example.com' http://" + agent.Address + "/ | grep -c 'hello from'"
 	one.AwaitOutput(t, site, "1")
-	work := r.startOngoing(t, standby.Auto, agent, servers...)
 	l := scenario.StartLedger(t, one.ClientThrough(t, agent))
 	l.AwaitWrites(t, scenario.Soon)
+
+	// The first server leads, so its turn comes when the others have confirmed the new version.
+	checkFailedStartRollsBack(t, one, data, "--cluster")
+	checkRunning(t, oldKelp, agent)
+	one.AwaitVoters(t, scenario.Soon, 3, 0)
+	l.AwaitWrites(t, scenario.Soon)
+	one.AwaitOutputWithin(t, scenario.Ready, site, "1")
 
 	if out, _ := one.Upgrade(t, "--cluster", "--timeout=15m", newKelp); out.Code != 0 {
 		t.Fatalf("kelp upgrade --cluster: %+v", out)
 	}
 	work.failAnotherJob(t)
-	want := strings.Fields(one.MustShell(t, newKelp+" --version"))[1]
-	for _, s := range append(servers, agent) {
-		if got := s.Version(t); got != want {
-			t.Errorf("%s runs kelp %s, want %s", s.Name, got, want)
-		}
-	}
+	checkRunning(t, newKelp, all...)
 	l.AwaitWrites(t, scenario.Soon)
 	l.Stop()
 	l.CheckWrites(t, servers[2].Client(t))
-	data.check(t, one, "new")
+	data.check(t, one, newNamespace)
 	one.AwaitVoters(t, scenario.Soon, 3, 0)
 	awaitMigrated(t, one)
 	one.MustKubectl(t, "-n", "kelp-gateway", "rollout", "status", "daemonset", "--timeout=10m")
 	one.AwaitOutput(t, site, "1")
 	work.checkCopying(t, "upgraded")
-	work.checkAlertEnds(t)
+	t.Run("a rollback is refused", func(t *testing.T) {
+		checkRollbackIsRefused(t, agent)
+		checkRollbackIsRefused(t, one)
+	})
+	checkAlertEnded := work.endAlert(t)
 	work.checkFailover(t)
+	checkAlertEnded()
+
+	t.Run("the last release restores the snapshot that this version has saved for it", func(t *testing.T) {
+		scenario.Destroy(t, agent)
+		for _, s := range servers {
+			s.MustStopKelp(t)
+		}
+		checkWayBack(t, one, data, snapshotForPrevious(t, one))
+	})
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // lastRelease is the commit with which this build is compared.
-const lastRelease = "25cc76f"
+const lastRelease = "da8414d7"
 
 // options are the flags.
 type options struct {

@@ -105,6 +105,17 @@ var releases = []Claim{
 		Command:  "make test-upgrades",
 	},
 	{
+		Name:     "TestReleaseHasFixturesOfTroubles",
+		Packages: []string{"pkg/upgrade/formats/formatstest"},
+		Command:  "make test-upgrades",
+	},
+	{
+		Name:     "TestReleaseOfEachFormatLeavesDataThatStarts",
+		Packages: []string{"pkg/upgrade/formats", "pkg/upgrade/formats/formatstest", "pkg/pki/format1", "pkg/host/datadir"},
+		Command:  "make test-upgrades",
+	},
+	{Name: "TestReleaseBeforeFormat7IsRefused", Packages: []string{"pkg/upgrade/formats"}, Command: "make test-upgrades"},
+	{
 		Name:     "TestReleaseSharesPodsWithThisVersion",
 		Packages: []string{"pkg/node/shim", "pkg/node/network/podlink"},
 		Command:  "make test-upgrades",
@@ -114,12 +125,12 @@ var releases = []Claim{
 	{Name: "TestRebootsLeakNothing", Packages: []string{"pkg/node/shutdown"}, Command: "make test-crun"},
 	{
 		Name:     "TestReleaseWithSQLiteIsUpgraded",
-		Packages: []string{"pkg/upgrade/formats", "pkg/pki/format1", "pkg/host/datadir", "pkg/datastore/snapshotfile"},
+		Packages: []string{"pkg/upgrade/formats", "pkg/host/datadir", "pkg/datastore/snapshotfile"},
 		Command:  "make test-upgrades",
 	},
 	{
 		Name:     "TestReleaseWithEtcdIsUpgraded",
-		Packages: []string{"pkg/upgrade/formats", "pkg/upgrade/cluster", "pkg/pki/format1"},
+		Packages: []string{"pkg/upgrade/formats", "pkg/upgrade/cluster"},
 		Command:  "make test-upgrades",
 	},
 	{

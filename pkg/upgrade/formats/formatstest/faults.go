@@ -23,5 +23,5 @@ const (
 	Diverged = "diverged,"
 )
 
-// PrintedHistory is a file in the data directory of Restored, with the output of kelp history -o json.
+// PrintedHistory is a file in the data directories of Restored and Troubled, with the output of kelp history -o json.
 const PrintedHistory = "printed-history.json"

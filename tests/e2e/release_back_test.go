@@ -1,0 +1,95 @@
+//go:build e2e && release
+
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kelp-project/kelp/pkg/host/datadir"
+	"github.com/kelp-project/kelp/tests/internal/hosts"
+	"github.com/kelp-project/kelp/tests/internal/scenario"
+)
+
+const (
+	// newNamespace is created after the upgrade.
+	newNamespace = "new"
+	// printTrialSecret prints what the new version has stored before it was rolled back.
+	printTrialSecret = "kelp kubectl get secret on-trial -o jsonpath={.data.password} | base64 -d"
+)
+
+// killNewVersion kills kelp if it runs the binary on trial. It succeeds when a rollback has removed that binary.
+const killNewVersion = `pid=$(systemctl show --value -p MainPID kelp)
+if [ "$(readlink /proc/$pid/exe)" = ` + hosts.KelpPath + `.next ]; then kill -KILL $pid; fi
+test ! -e ` + hosts.KelpPath + `.next`
+
+// startUnconfirmedUpgrade returns when the new version is ready on a machine, but cannot confirm that. The command
+// keeps running as the unit upgrade.
+func startUnconfirmedUpgrade(t *testing.T, s *scenario.Server, flags ...string) {
+	t.Helper()
+	// The confirmation needs this name for a link.
+	s.MustShell(t, "mkdir -p "+hosts.KelpPath+".keep/blocked")
+	s.MustShell(t, "systemd-run --quiet --unit=upgrade kelp upgrade --timeout=20m "+strings.Join(flags, " ")+" "+newKelp)
+	hosts.Eventually(t, 5*scenario.Ready, "the new version is ready", logged(s, "failed to complete upgrade"))
+}
+
+// checkFailedStartRollsBack lets the new version migrate and change the data of a server, and then crash at each
+// start. The last release must return by itself, and read what both have stored.
+func checkFailedStartRollsBack(t *testing.T, s *scenario.Server, data oldData, flags ...string) {
+	t.Helper()
+	startUnconfirmedUpgrade(t, s, flags...)
+	s.MustKubectl(t, "create", "secret", "generic", "on-trial", "--from-literal=password=trial")
+	hosts.Eventually(t, 2*scenario.Ready, "kelp gives the new version up", func(ctx context.Context) error {
+		_, err := s.Shell(ctx, killNewVersion)
+		return err
+	})
+	s.AwaitOutputWithin(t, 2*scenario.Ready, "systemctl is-failed upgrade", "failed")
+	s.MustShell(t, "journalctl --unit=upgrade | grep 'not ready after 3 starts'; rm -r "+hosts.KelpPath+".keep")
+	checkRunning(t, oldKelp, s)
+	awaitFormat(t, s, lastRelease.format)
+	data.checkObjects(t, s)
+	s.AwaitOutput(t, printTrialSecret, "trial")
+}
+
+// checkRollbackIsRefused checks that a machine keeps running the version that it has confirmed.
+func checkRollbackIsRefused(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	pid := s.PID(t)
+	s.CheckError(t, fmt.Sprint("format ", datadir.Current), "upgrade", "--rollback")
+	checkRunning(t, newKelp, s)
+	if s.PID(t) != pid {
+		t.Errorf("the refused rollback has restarted kelp on %s", s.Name)
+	}
+}
+
+// snapshotForPrevious returns the name of the snapshot before-upgrade that the first start of this version has
+// saved. An upgrade by package has no other.
+func snapshotForPrevious(t *testing.T, s *scenario.Server) string {
+	t.Helper()
+	var saved struct{ Name string }
+	if err := json.Unmarshal([]byte(s.MustShell(t, "cat "+scenario.DataDir+"/upgrade/snapshot.json")), &saved); err != nil {
+		t.Fatal(err)
+	}
+	return saved.Name
+}
+
+// checkWayBack takes a stopped server back to the last release with a snapshot, as docs/recover.md describes it.
+func checkWayBack(t *testing.T, s *scenario.Server, data oldData, snapshot string) {
+	t.Helper()
+	if !strings.HasPrefix(snapshot, "before-upgrade-") {
+		t.Fatalf("the upgrade has saved the snapshot %q", snapshot)
+	}
+	const moved = "/var/lib/kelp-moved"
+	s.MustShell(t, "mkdir "+moved+"; cd "+scenario.DataDir+"; mv server agent "+moved)
+	t.Log(s.MustShell(t, "kelp.previous snapshot restore --token-file="+moved+"/server/token "+moved+"/server/snapshots/"+snapshot))
+	s.MustShell(t, "install -D -t "+scenario.ManifestsDir+" "+moved+"/server/manifests/app.yaml")
+	replaceKelp(t, s, oldKelp)
+	s.MustStartKelp(t)
+	checkRunning(t, oldKelp, s)
+	awaitFormat(t, s, lastRelease.format)
+	data.checkObjects(t, s)
+	s.AwaitOutput(t, "kelp kubectl get namespace "+newNamespace+" --ignore-not-found", "")
+}
