@@ -1,5 +1,5 @@
-// Package formatstest has data that earlier releases of kelp wrote, for tests. TestReleaseHasFixtures and
-// TestReleaseHasFixturesOfFaults in tests/e2e describe it, and write what is missing. Its keys belong to
+// Package formatstest has data that earlier releases of kelp wrote, for tests. The scenarios
+// TestReleaseHasFixtures… in tests/e2e describe it, and write what the last release lacks. Its keys belong to
 // clusters that existed for a few minutes.
 package formatstest
 
@@ -25,7 +25,7 @@ import (
 var fixtures embed.FS
 
 // Formats are the formats of all earlier releases.
-var Formats = []int{1, 2, 3, 4, 5, 6}
+var Formats = []int{1, 2, 3, 4, 5, 6, 7}
 
 // Since returns the formats of the earlier releases from one on.
 func Since(first int) []int { return Formats[slices.Index(Formats, first):] }
