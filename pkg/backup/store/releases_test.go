@@ -80,30 +80,37 @@ func openOldBucket(t *testing.T, format int) oldBucket {
 	b.cfg.S3.Bucket = "backups"
 	b.cfg.S3.Folder = formatstest.BucketFolder
 
-	ring := backup.KeyringOf(b.cfg)
-	file, err := Fetch(t.Context(), OwnerOf(b.cfg), ring, oldBucketURL)
+	file, err := Fetch(t.Context(), OwnerOf(b.cfg), backup.KeyringOf(b.cfg), oldBucketURL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.snapshot, err = objects.Open(t.Context(), ring, file, "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	keys, err := ring.Authenticate(b.snapshot.Snapshot, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := keys.Install(b.cfg.Paths()); err != nil {
-		t.Fatal(err)
-	}
-	token, err := os.ReadFile(b.cfg.TokenFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(b.cfg.Paths().TokenFile, token, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	b.snapshot = recoverKeys(t, b.cfg, file)
 	return b
+}
+
+// recoverKeys opens a snapshot on a new machine, and installs the token and the cluster's keys.
+func recoverKeys(t *testing.T, cfg config.Config, file string) *objects.Snapshot {
+	t.Helper()
+	ring := backup.KeyringOf(cfg)
+	snapshot, err := objects.Open(t.Context(), ring, file, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	keys, err := ring.Authenticate(snapshot.Snapshot, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := keys.Install(cfg.Paths()); err != nil {
+		t.Fatal(err)
+	}
+	token, err := os.ReadFile(cfg.TokenFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(cfg.Paths().TokenFile, token, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return snapshot
 }
 
 func (b oldBucket) checkObjects(t *testing.T) {
