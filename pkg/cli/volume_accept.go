@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -62,25 +61,4 @@ func describeAcceptance(claim string, formers []copies.Former, isPending bool) s
 		lines = append(lines, "The claim gets an empty volume.")
 	}
 	return strings.Join(lines, "\n")
-}
-
-// extendExpiry removes the dates of the entries that stay, because their claims were created again.
-func (v volumeCall) extendExpiry(ctx context.Context, entries []volumes.Deleted) {
-	if len(entries) == 0 {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	found, err := v.cluster.FindCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout})
-	if err != nil {
-		return // each date remains the earliest one
-	}
-	formers := found.FormerVolumes()
-	for i, d := range entries {
-		for _, former := range formers[d.Claim] {
-			if former.Entry.ID == d.ID {
-				entries[i].Expires = time.Time{}
-			}
-		}
-	}
 }

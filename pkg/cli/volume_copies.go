@@ -13,7 +13,7 @@ import (
 )
 
 var copyListing = listing[volumes.Copy]{
-	columns: []string{"NAME", "KIND", "DATA FROM", "AGE", "SIZE", "NODE", "METHOD", "NOTE"},
+	columns: []string{"NAME", "KIND", "DATA FROM", "AGE", "SIZE", "NODE", "METHOD", "NOTE", "EXPIRES", "WHY"},
 	wide:    []string{"RESTIC ID", "REPOSITORY", "VOLUME", "ORIGIN"},
 	name:    func(c volumes.Copy) string { return cmp.Or(c.Set, c.Entry, c.Volume) },
 }
@@ -36,6 +36,7 @@ func copyRow(c volumes.Copy, current string) []string {
 	}
 	return []string{
 		copyListing.name(c), string(c.Kind), at, age, size, orDash(c.Node), orDash(c.Method), copyNote(c, current),
+		fateTime(c.Fate), c.Fate.Why.Text(),
 		orDash(c.ID[:min(len(c.ID), 8)]), orDash(c.Repository.Path), c.Volume, c.Origin,
 	}
 }
@@ -50,11 +51,11 @@ func copyNote(c volumes.Copy, current string) string {
 	}
 	add(c.State == copies.InUse, "in use")
 	add(c.Kind == copies.Directory && c.State == copies.Usable, "no PersistentVolume refers to it")
-	add(c.Reason == volumedir.ClaimDeleted, "its claim was deleted")
+	add(c.Reason == volumedir.ClaimDeleted, "deleted")
 	add(c.Reason == volumedir.VolumeMoved, "source of a move")
 	add(c.Reason == volumedir.Converted, "from before the conversion to a subvolume")
 	add(c.Reason == volumedir.StandbyEnded, "former standby copy")
-	add(c.Reason == volumedir.NodeLost || c.Diverged, "may contain writes that no other copy has")
+	add(c.Reason == volumedir.NodeLost || c.Diverged, "diverged")
 	add(c.Warning != "", c.Warning)
 	add(c.Caveat() != "", c.Caveat())
 	add(c.BeforeLoss, "last full backup")

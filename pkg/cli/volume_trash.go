@@ -15,30 +15,37 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 var deletedListing = listing[volumes.Deleted]{
-	columns: []string{"CLAIM", "ID", "NODE", "SIZE", "REASON", "AGE", "EXPIRES"},
+	columns: []string{"CLAIM", "ID", "NODE", "SIZE", "REASON", "AGE", "EXPIRES", "WHY"},
 	wide:    []string{"DIRECTORY"},
 	row: func(d volumes.Deleted) []string {
 		size := "-"
 		if d.Bytes >= 0 {
 			size = printable.Quantity(d.Bytes)
 		}
-		age, left := human.HumanDuration(time.Since(d.Deleted)), "never"
-		if !d.Expires.IsZero() {
-			left = "in " + human.HumanDuration(max(time.Until(d.Expires), 0))
-		}
-		if !d.Expires.IsZero() && time.Now().After(d.Expires) {
-			left = "pending" // it waits for a server's consent, or its node was off for a part of the time
-		}
 		reason := string(d.Reason)
 		if d.IsUnreadable() {
 			reason = "unreadable"
 		}
-		return []string{orDash(d.Claim), d.ID, d.Node, size, reason, age, left, orDash(d.Directory)}
+		return []string{orDash(d.Claim), d.ID, d.Node, size, reason, human.HumanDuration(time.Since(d.Deleted)), fateTime(d.Fate), d.Fate.Why.Text(), orDash(d.Directory)}
 	},
 	name: func(d volumes.Deleted) string { return d.ID },
+}
+
+// fateTime says when time alone deletes a copy.
+func fateTime(fate volumedir.Fate) string {
+	switch {
+	case fate.Kind == volumedir.Expired:
+		return "now"
+	case fate.Ends():
+		return "in " + human.HumanDuration(fate.Left())
+	case fate.Why == volumedir.WhyInSnapshot, fate.Why == volumedir.WhyInTransfer, fate.Why == volumedir.WhyLeaving:
+		return "later"
+	}
+	return "never"
 }
 
 // trash returns what the nodes have in their trash of the claim, namespace and ID that the user named.
@@ -54,12 +61,11 @@ func (v volumeCall) trash(ctx context.Context) (volumes.Trash, error) {
 		}
 		wanted = func(d volumes.Deleted) bool { return d.Claim == claim }
 	}
-	trash, err := v.cluster.ListTrash(ctx, time.Duration(v.config.Volumes.KeepDeleted))
+	trash, err := v.cluster.ListTrash(ctx)
 	trash.Entries = slices.DeleteFunc(trash.Entries, func(d volumes.Deleted) bool {
 		otherID := v.cli.IsSet("id") && d.ID != v.cli.String("id")
 		return otherID || !wanted(d)
 	})
-	v.extendExpiry(ctx, trash.Entries)
 	return trash, explainTimeout(err)
 }
 
@@ -102,7 +108,7 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 	}
 	unknown := errors.Join(trash.Unknown...)
 	selective := v.cli.NArg() > 0 || v.cli.IsSet("id") || v.cli.IsSet("namespace")
-	spared := v.spareLastCopies(ctx, &trash)
+	spared := v.spareLastCopies(&trash)
 	switch {
 	case len(trash.Entries) > 0:
 	case unknown != nil, spared:
@@ -143,21 +149,21 @@ func checkMayPurge(c *cli.Context) error {
 		"kelp volume list --deleted shows what it would delete; name a claim or an --id, or pass --yes")
 }
 
-// spareLastCopies removes the entries that may have writes that no other copy has from what a purge deletes, unless
-// the user has named their claim or their ID. It reports whether there are any.
-func (v volumeCall) spareLastCopies(ctx context.Context, trash *volumes.Trash) (spared bool) {
+// spareLastCopies removes the entries that do not expire from what a purge deletes, unless the user has named their
+// claim or their ID. It reports whether there are any.
+func (v volumeCall) spareLastCopies(trash *volumes.Trash) (spared bool) {
 	if v.cli.NArg() > 0 || v.cli.IsSet("id") {
 		return false
 	}
 	var purged []volumes.Deleted
 	for _, d := range trash.Entries {
-		if d.Expendable() && v.cluster.CheckSpare(ctx, d) == nil {
+		if d.Fate.Ends() {
 			purged = append(purged, d)
 			continue
 		}
 		spared = true
-		v.printf("Keeping %s of %s on node %s, which may contain writes that no other copy has. "+
-			"To delete it for good: kelp volume purge --id %[1]s", d.ID, orDash(d.Claim), d.Node)
+		v.printf("Keeping %s of %s on node %s, because %s. To delete it for good: kelp volume purge --id %[1]s",
+			d.ID, orDash(d.Claim), d.Node, d.Fate.Why.Text())
 	}
 	trash.Entries = purged
 	return spared

@@ -36,7 +36,8 @@ type Cluster struct {
 	Jobs job.Caller
 	// KeepDeleted returns the setting volumes.keepDeleted. If it is nil, the default applies.
 	KeepDeleted func() time.Duration
-	// epoch is that of this server. Only Open sets it, for those who show whether claims fail over.
+	// epoch is that of this server. Only Open and InEpoch set it, for those who show whether claims fail over, or
+	// judge the trash.
 	epoch *fencing.Epoch
 }
 
@@ -72,6 +73,12 @@ func Open(cfg config.Config) (*Cluster, error) {
 	c.epoch = &epoch
 	c.KeepDeleted = func() time.Duration { return time.Duration(cfg.Volumes.KeepDeleted) }
 	return c, nil
+}
+
+// InEpoch returns the cluster as a server with an epoch sees it.
+func (c Cluster) InEpoch(epoch fencing.Epoch) *Cluster {
+	c.epoch = &epoch
+	return &c
 }
 
 func (c *Cluster) keepDeleted() time.Duration {

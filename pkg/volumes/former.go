@@ -1,15 +1,11 @@
 package volumes
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // QuickTimeout is how long a node may take to list its trash without sizes, if the caller has only a few seconds.
@@ -54,43 +50,4 @@ func (f Found) remembering(earlier Found) Found {
 	}
 	f.byClaim = copies.List(f.facts)
 	return f
-}
-
-// checkRecreated returns volumedir.ErrRecreated if the entry of a deleted claim stays because that claim has come
-// back. It returns another error if that depends on a node that does not respond.
-func (c *Cluster) checkRecreated(ctx context.Context, e volumedir.Entry) error {
-	found, err := c.FindCopies(ctx, Search{Claim: e.Claim, OnlyTrash: true, Timeout: QuickTimeout})
-	if err != nil {
-		return err
-	}
-	for _, former := range found.FormerVolumes()[e.Claim] {
-		if former.Entry.ID == e.ID {
-			return fmt.Errorf("keep data of %s: %w", e.Claim, volumedir.ErrRecreated)
-		}
-	}
-	listed := found.Of(e.Claim)
-	i := slices.IndexFunc(listed, func(other copies.Copy) bool { return other.Entry.ID == e.ID })
-	if i < 0 {
-		return found.facts.Nodes[e.Shape.Node].Err
-	}
-	if !listed[i].Entry.IsEmpty() && found.facts.ClaimsByName[e.Claim] == nil { // another trash can show that the claim has come back
-		return errors.Join(found.Silent()...)
-	}
-	return nil
-}
-
-// checkLastOfDeleted returns volumedir.ErrLastOfDeleted if an entry that was a spare copy now has the newest data of
-// a deleted claim. Its age counts from an earlier event, so it would otherwise go with the claim.
-func (c *Cluster) checkLastOfDeleted(ctx context.Context, e volumedir.Entry) error {
-	found, err := c.FindCopies(ctx, Search{Claim: e.Claim, OnlyTrash: true, Timeout: QuickTimeout})
-	if err != nil {
-		return err
-	}
-	if copies.IsLastOfDeleted(found.facts, found.byClaim, e) {
-		return fmt.Errorf("keep data of %s: %w", e.Claim, volumedir.ErrLastOfDeleted)
-	}
-	if !slices.ContainsFunc(found.Of(e.Claim), func(other copies.Copy) bool { return other.Entry.ID == e.ID }) {
-		return errors.Join(found.Silent()...) // the node that asks has not listed the entry in time
-	}
-	return nil
 }

@@ -26,6 +26,8 @@ type Copy struct {
 	// Entry and Reason describe data in the trash.
 	Entry  string           `json:"entry,omitempty"`
 	Reason volumedir.Reason `json:"reason,omitempty"`
+	// Fate is zero in a list of only the backups.
+	Fate volumedir.Fate `json:"fate,omitzero"`
 
 	// Warning is why no recovery takes it by itself, or "".
 	Warning string `json:"-"`
@@ -48,9 +50,12 @@ func listed(c copies.Copy) Copy {
 // Copies returns all copies of a claim, the newest first. They include those of earlier claims with its
 // name. Unasked has the nodes that can have more.
 func (c *Cluster) Copies(ctx context.Context, claim string) (list []Copy, unasked []error, err error) {
-	found, err := c.FindCopies(ctx, Search{Claim: claim})
+	found, err := c.JudgeCopies(ctx, Search{Claim: claim})
+	fates := found.Fates()
 	for _, one := range found.Of(claim) {
-		list = append(list, listed(one))
+		row := listed(one)
+		row.Fate = fates[one.ID()]
+		list = append(list, row)
 	}
 	for _, node := range found.Unasked(claim) {
 		unasked = append(unasked, node)

@@ -83,35 +83,67 @@ func (c *Cluster) FindCopies(ctx context.Context, s Search) (Found, error) {
 	return c.askNodes(ctx, f, s)
 }
 
-// findBackups is FindCopies without requests to nodes.
-func (c *Cluster) findBackups(ctx context.Context) (Found, error) {
-	pvs, claims, err := c.listObjects(ctx)
+// findBackups is FindCopies without requests to nodes. With names, it reads only these repositories.
+func (c *Cluster) findBackups(ctx context.Context, names ...string) (Found, error) {
+	f, err := c.findObjects(ctx)
 	if err != nil {
 		return Found{}, err
-	}
-	f := Found{bound: boundOf(pvs, claims)}
-	f.facts = copies.Facts{Now: time.Now(), Volumes: map[string]*corev1.PersistentVolume{}, Claims: map[types.UID]bool{}}
-	for i := range pvs {
-		if pv := &pvs[i]; pv.Spec.ClaimRef != nil && (isLocal(pv) || volumedir.IsIncluded(pv)) {
-			f.facts.Volumes[pv.Name] = pv
-		}
-	}
-	f.facts.ClaimsByName = map[string]*corev1.PersistentVolumeClaim{}
-	for i, claim := range claims {
-		f.facts.Claims[claim.UID] = true
-		f.facts.ClaimsByName[claim.Namespace+"/"+claim.Name] = &claims[i]
 	}
 	f.operations, err = c.Operations.List(ctx)
 	if err != nil {
 		return Found{}, err
 	}
-	f.facts.Repositories, err = c.Repositories.List(ctx)
+	f.facts.Repositories, err = c.readRepositories(ctx, names)
 	if err != nil {
 		return Found{}, err
 	}
 	f.facts.GoneServers, err = c.goneServers(ctx, f.facts.Repositories)
 	f.byClaim = copies.List(f.facts)
 	return f, err
+}
+
+func (c *Cluster) readRepositories(ctx context.Context, names []string) (map[string]repository.Record, error) {
+	if len(names) == 0 {
+		return c.Repositories.List(ctx)
+	}
+	all := map[string]repository.Record{}
+	for _, name := range names {
+		r, err := c.Repositories.Get(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if r.Name != "" {
+			all[name] = r
+		}
+	}
+	return all, nil
+}
+
+// findObjects returns the PersistentVolumes and the claims, without any copies.
+func (c *Cluster) findObjects(ctx context.Context) (Found, error) {
+	pvs, claims, err := c.listObjects(ctx)
+	if err != nil {
+		return Found{}, err
+	}
+	f := Found{bound: boundOf(pvs, claims)}
+	f.facts = copies.Facts{Now: time.Now(), Volumes: map[string]*corev1.PersistentVolume{}, Claims: map[types.UID]bool{}}
+	f.facts.OtherVolumes = map[string]*corev1.PersistentVolume{}
+	for i := range pvs {
+		if pv := &pvs[i]; pv.Spec.ClaimRef != nil && (isLocal(pv) || volumedir.IsIncluded(pv)) {
+			f.facts.Volumes[pv.Name] = pv
+		} else {
+			f.facts.OtherVolumes[pv.Name] = pv
+		}
+	}
+	f.facts.ClaimsByName = map[string]*corev1.PersistentVolumeClaim{}
+	f.facts.Retention.Excluded = map[string]bool{}
+	for i := range claims {
+		v := Volume{Claim: &claims[i]}
+		f.facts.Claims[v.Claim.UID] = true
+		f.facts.ClaimsByName[v.Name()] = v.Claim
+		f.facts.Retention.Excluded[v.Name()] = !v.Wanted()
+	}
+	return f, nil
 }
 
 func (c *Cluster) goneServers(ctx context.Context, all map[string]repository.Record) (map[string]bool, error) {

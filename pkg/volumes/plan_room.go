@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
@@ -87,10 +86,10 @@ func (f Found) errFull(node string, need int64) error {
 // adviseOnRoom says how to make room for need bytes on a node. It proposes only entries of the trash that would
 // expire in time anyway.
 func (c *Cluster) adviseOnRoom(ctx context.Context, found Found, node string, need int64, spares func(claim string) bool) string {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
+	judged, _ := c.judge(ctx, found, 0) // without fates, it proposes no entry
+	fates := judged.Fates()
 	entries := enoughToFree(found.shortage(node, need), found.dispensableOn(node, spares), func(d Deleted) bool {
-		return d.Reason == volumedir.DataReplaced || c.CheckExpiry(ctx, fencing.Epoch{}, d.Entry) == nil
+		return fates[copies.ID{Kind: copies.Trash, Node: node, Name: d.ID}].IsDispensable()
 	})
 	if len(entries) == 0 {
 		return "free some space there: kelp volume list --deleted shows the trash"

@@ -2,13 +2,11 @@ package volumes
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
-	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -32,24 +30,13 @@ type NodeReview struct {
 	Done      bool      `json:"done,omitempty"`
 }
 
-// checkReviewed returns an error if a restore of the cluster has brought back the deleted claim of an entry,
-// and the recovery or the review has yet to decide about that entry.
-func (c *Cluster) checkReviewed(ctx context.Context, epoch fencing.Epoch, e volumedir.Entry) error {
+// readReview returns the review of this server's epoch.
+func (c *Cluster) readReview(ctx context.Context) (Review, error) {
 	r, err := state.Get[Review](ctx, c.Documents, ReviewDocument)
-	if err != nil {
-		return err
+	if c.epoch != nil && c.epoch.ID != "" && r.Epoch != c.epoch.ID { // nodes can ask before the server has stored the review
+		r = Review{Gap: copies.Gap{To: c.epoch.At}}
 	}
-	if epoch.ID != "" && r.Epoch != epoch.ID { // nodes can ask before the server has stored the review
-		r = Review{Gap: copies.Gap{To: epoch.At}}
-	}
-	if r.WantsBackups || !e.Deleted.Before(r.Gap.To) || r.Nodes[e.Shape.Node].Done {
-		return nil
-	}
-	pv, err := c.successorOf(ctx, e)
-	if err != nil || pv == nil {
-		return err
-	}
-	return fmt.Errorf("keep data of %s: %w", e.Claim, volumedir.ErrClaimIsBack)
+	return r, err
 }
 
 // Claimed returns the bound volumes that kelp can back up, and that outlast their pods.

@@ -9,17 +9,13 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/internal/fanout"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// purgeBatch is how many IDs one job has. They travel in its URL.
-const purgeBatch = 100
+// idsPerJob is how many IDs one job has. They travel in its URL.
+const idsPerJob = 100
 
 // Trash is what the nodes have in their trash.
 type Trash struct {
@@ -31,21 +27,6 @@ type Trash struct {
 // Of returns the entries of a claim.
 func (t Trash) Of(claim string) []Deleted {
 	return slices.DeleteFunc(slices.Clone(t.Entries), func(d Deleted) bool { return d.Claim != claim })
-}
-
-// CheckSpare returns an error if an entry is a spare copy of a volume that exists, but no node confirms that this
-// volume has its data. A purge deletes such an entry only if a person names it.
-func (c *Cluster) CheckSpare(ctx context.Context, d Deleted) error {
-	if !d.IsSuperseded() {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	err := c.CheckExpiry(ctx, fencing.Epoch{}, d.Entry) // only the data of deleted claims depends on the epoch
-	if errors.Is(err, volumedir.ErrLastOfDeleted) {
-		return nil
-	}
-	return err
 }
 
 // entriesOf returns the entries in the report of a node. Their IDs end up in commands that users paste.
@@ -60,29 +41,30 @@ func entriesOf(node string, reported []Deleted) (list []Deleted) {
 	return list
 }
 
-// ListTrash asks all nodes for their trash. They keep an entry for the duration keep.
-func (c *Cluster) ListTrash(ctx context.Context, keep time.Duration) (Trash, error) {
-	nodes, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return Trash{}, fmt.Errorf("list nodes: %w", err)
-	}
-	answers := fanout.Ask(ctx, nodes.Items, askTimeout, func(ctx context.Context, n corev1.Node) (job.Report, error) {
-		return c.askOnce(ctx, n.Name, job.Job{Kind: job.ListTrash})
-	})
-	var trash Trash
-	for _, a := range answers {
-		if a.Err != nil {
-			trash.Unknown = append(trash.Unknown, fmt.Errorf("list trash of node %s: %w", a.Machine.Name, a.Err))
+// ListTrash asks all nodes for their trash, with its sizes.
+func (c *Cluster) ListTrash(ctx context.Context) (Trash, error) {
+	judged, err := c.JudgeCopies(ctx, Search{})
+	return judged.Trash(), err
+}
+
+// Trash returns the entries of all nodes, with their fates.
+func (j Judged) Trash() (trash Trash) {
+	fates := j.Fates()
+	for _, name := range slices.Sorted(maps.Keys(j.facts.Nodes)) {
+		node := j.facts.Nodes[name]
+		if node.Err != nil {
+			trash.Unknown = append(trash.Unknown, fmt.Errorf("list trash of node %s: %w", name, node.Err))
 		}
-		for _, d := range entriesOf(a.Machine.Name, a.Value.Trash) {
-			if d.Expendable() {
-				d.Expires = d.Deleted.Add(keep)
+		for _, d := range node.Trash {
+			d.Fate = fates[copies.ID{Kind: copies.Trash, Node: name, Name: d.ID}]
+			if d.Fate.Ends() {
+				d.Expires = j.facts.Now.Add(d.Fate.Left())
 			}
 			trash.Entries = append(trash.Entries, d)
 		}
 	}
 	slices.SortFunc(trash.Entries, func(a, b Deleted) int { return cmp.Or(a.Deleted.Compare(b.Deleted), cmp.Compare(a.ID, b.ID)) })
-	return trash, ctx.Err()
+	return trash
 }
 
 // Purge deletes exactly these entries, with their data. It continues if a node fails. The backups of a deleted
@@ -95,7 +77,7 @@ func (c *Cluster) Purge(ctx context.Context, entries []Deleted) error {
 	var failed []error
 	var purged []Deleted
 	for _, node := range slices.Sorted(maps.Keys(ids)) {
-		for batch := range slices.Chunk(ids[node], purgeBatch) {
+		for batch := range slices.Chunk(ids[node], idsPerJob) {
 			if _, err := c.Jobs.Run(ctx, node, job.Job{Kind: job.Purge, IDs: batch}, nil); err != nil {
 				failed = append(failed, fmt.Errorf("purge trash of node %s: %w", node, err))
 				continue

@@ -1,139 +1,62 @@
 package volumes
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
 	"net/http"
-	"path/filepath"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/containerd/log"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes/internal/descent"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// CheckExpiry returns an error if an entry of a trash may be the last copy within reach. It returns nil if
-// the node of the claim shows its volume now, or if the owner has deleted the claim and the entry has had its time.
-// The epoch is that of this server.
-func (c *Cluster) CheckExpiry(ctx context.Context, epoch fencing.Epoch, e volumedir.Entry) error {
-	if e.Reason == volumedir.ClaimDeleted {
-		if err := c.checkReviewed(ctx, epoch, e); err != nil {
-			return err
+// AnswerNode returns the fates of the entries that a node asks about. Timeout replaces the time that another node
+// may take.
+func (c *Cluster) AnswerNode(ctx context.Context, node string, q volumedir.Question, timeout time.Duration) (volumedir.Answer, error) {
+	search := Search{OnlyTrash: true, Timeout: timeout}
+	if len(q.Entries) == 1 {
+		search.Claim = q.Entries[0].Claim
+	}
+	found, err := c.FindCopies(ctx, search)
+	if err != nil {
+		return volumedir.Answer{}, err
+	}
+	found.addQuestion(node, q)
+	judged, err := c.judge(ctx, found, timeout)
+	if err != nil {
+		return volumedir.Answer{}, err
+	}
+	fates := judged.Fates()
+	answer := volumedir.Answer{Fates: map[string]volumedir.Fate{}}
+	for _, e := range q.Entries {
+		answer.Fates[e.ID] = fates[copies.ID{Kind: copies.Trash, Node: node, Name: e.ID}]
+	}
+	return answer, nil
+}
+
+// addQuestion adds what a node says about its own trash: the exact ages, and the entries that it has not listed in time.
+func (f *Found) addQuestion(name string, q volumedir.Question) {
+	node := f.facts.Nodes[name]
+	for _, e := range q.Entries {
+		i := slices.IndexFunc(node.Trash, func(d Deleted) bool { return d.ID == e.ID })
+		if i >= 0 {
+			node.Trash[i].AgeSeconds = e.AgeSeconds
+			continue
 		}
-		return c.checkRecreated(ctx, e)
+		node.Trash = append(node.Trash, Deleted{Entry: e.Entry, Node: name, Bytes: -1, AgeSeconds: e.AgeSeconds})
 	}
-	pv, err := c.successorOf(ctx, e)
-	if err != nil {
-		return err
-	}
-	if pv == nil || !isLocal(pv) {
-		return c.checkLastOfDeleted(ctx, e)
-	}
-	volume := volumedir.VolumeOf(e.Directory)
-	hasOtherData := volumedir.ShapeOf(pv).FirstName(pv.Name) != e.Shape.FirstName(volume)
-	isRecreated := pv.Name != volume && hasOtherData
-	if isRecreated {
-		if err := c.checkLastOfDeleted(ctx, e); err != nil {
-			return err
-		}
-	}
-	node := volumedir.NodeOf(pv)
-	survey, err := c.SurveyStandbys(ctx, node, cmp.Or(e.Move, e.ID))
-	if err != nil {
-		return err
-	}
-	subvolume, present := survey.Volumes[filepath.Base(volumedir.PathOf(pv))]
-	if !present {
-		return fmt.Errorf("the volume of %s is missing on node %s", e.Claim, node)
-	}
-	if survey.ReadOnly { // it can show the volume of a dead disk from its cache
-		return fmt.Errorf("the volume disk of node %s is read-only", node)
-	}
-	entry := e.Descent()
-	current := descent.Copy{Kind: descent.Directory, Stamp: survey.Stamps[pv.Name]}
-	entry.Released = isRecreated
-	isExpendable := descent.MayDelete(entry, current)
-	switch {
-	case isExpendable && !e.IsStandby(), slices.Contains(survey.Arrived, true):
-		return nil
-	case !isExpendable && entry.Stamp.IsRecorded() && current.Stamp.IsRecorded():
-		return volumedir.ErrDiverged
-	}
-	return c.askWitness(ctx, e, pv, subvolume)
+	f.facts.Nodes[name] = node
+	f.facts.Retention.KeepOn = map[string]time.Duration{name: time.Duration(q.KeepSeconds) * time.Second}
+	f.byClaim = copies.List(f.facts)
 }
 
-// askWitness asks the node that received or sent the data of an entry whether its disk still knows of that data. The
-// stamps cannot answer if one is missing, nor for the last writes in a standby copy.
-func (c *Cluster) askWitness(ctx context.Context, e volumedir.Entry, pv *corev1.PersistentVolume, subvolume string) error {
-	witness := e.MovedTo
-	if e.IsStandby() {
-		witness = e.Shape.Node
-	}
-	if witness == "" {
-		return nil
-	}
-	gone, err := c.GoneOrLost(ctx, witness)
-	if err != nil {
-		return err
-	}
-	// If the PersistentVolume has never been there, it is from an earlier snapshot, and its directory may be, too.
-	isForgotten := pv.Name == volumedir.VolumeOf(e.Directory) && !slices.Contains(volumedir.ShapeOf(pv).Nodes(), witness)
-	hasVolume := witness == volumedir.NodeOf(pv)
-	switch {
-	case gone && isForgotten:
-		return volumedir.ErrDiverged
-	case gone && !hasVolume, e.Move == "" && !e.IsStandby(), e.SourceLeft && subvolume != e.CopyOf:
-		return nil // no further comparison is possible
-	}
-	survey, err := c.SurveyStandbys(ctx, witness, cmp.Or(e.Move, e.ID))
-	isConfirmed := slices.Contains(survey.Arrived, true)
-	mayHaveOtherDisk := !hasVolume
-	if e.IsStandby() {
-		isConfirmed = survey.Covers(e.ID, e.Copy)
-		mayHaveOtherDisk = survey.Unsuited != ""
-	}
-	switch {
-	case err != nil || isConfirmed:
-		return err
-	case mayHaveOtherDisk:
-		return fmt.Errorf("node %s does not confirm that the volume of %s has the data of the copy", witness, e.Claim)
-	}
-	return volumedir.ErrDiverged
-}
-
-// successorOf returns the PersistentVolume that an entry was a copy of, else the one that its claim has
-// now, else nil.
-func (c *Cluster) successorOf(ctx context.Context, e volumedir.Entry) (*corev1.PersistentVolume, error) {
-	api := c.Kube.CoreV1().PersistentVolumes()
-	pv, err := api.Get(ctx, volumedir.VolumeOf(e.Directory), metav1.GetOptions{})
-	if !apierrors.IsNotFound(err) {
-		return pv, err
-	}
-	namespace, name, _ := strings.Cut(e.Claim, "/")
-	claim, err := c.Kube.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
-	switch {
-	case apierrors.IsNotFound(err):
-		return nil, nil
-	case err != nil:
-		return nil, err
-	case claim.Spec.VolumeName == "":
-		return nil, fmt.Errorf("claim %s has no volume", e.Claim)
-	}
-	return api.Get(ctx, claim.Spec.VolumeName, metav1.GetOptions{})
-}
-
-// ExpiryEndpoint serves volumedir.ExpiryPath. It changes nothing, and tells a node only yes or no.
+// ExpiryEndpoint serves volumedir.ExpiryPath. It changes nothing, and tells a node only about its own entries.
 type ExpiryEndpoint struct {
 	Connect func() (*Cluster, error)
 	// Identify returns the machine in the client certificate of a request, "" if there is none.
@@ -142,6 +65,9 @@ type ExpiryEndpoint struct {
 	Paths config.Paths
 }
 
+// maxQuestion limits a volumedir.Question, in bytes of JSON.
+const maxQuestion = 8 << 20
+
 // ServeHTTP implements http.Handler.
 func (x ExpiryEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	node := x.Identify(r)
@@ -149,37 +75,60 @@ func (x ExpiryEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "only machines of the cluster can ask, with their certificate", http.StatusUnauthorized)
 		return
 	}
-	var e volumedir.Entry
-	err := json.NewDecoder(io.LimitReader(r.Body, 16<<10)).Decode(&e)
-	if err != nil || !volumedir.ValidName(e.Directory) {
-		http.Error(w, "invalid entry", http.StatusBadRequest)
+	var body struct {
+		volumedir.Question
+		volumedir.Entry // a node of format 7 posts one entry
+	}
+	err := json.NewDecoder(io.LimitReader(r.Body, maxQuestion)).Decode(&body)
+	isFormat7 := body.Entries == nil
+	if isFormat7 {
+		body.Entries = []volumedir.AgedEntry{{Entry: body.Entry}}
+	}
+	if err != nil || len(body.Entries) > volumedir.MaxAsked || isFormat7 && !volumedir.ValidName(body.Directory) {
+		http.Error(w, "invalid entries", http.StatusBadRequest)
 		return
 	}
-	if e.Reason == volumedir.ClaimDeleted && e.Shape.Node == "" { // a leader of format 3 describes no volume
-		e.Shape.Node = node
-	}
-	err = x.check(r.Context(), e)
+	answer, err := x.answer(r.Context(), node, body.Question)
 	if err != nil {
-		log.G(r.Context()).WithError(err).WithField("name", e.Directory).Debug("refused expiry of volume in the trash")
+		log.G(r.Context()).WithError(err).WithField("node", node).Debug("failed to judge trash of volumes")
+		http.Error(w, "failed to judge the entries", http.StatusServiceUnavailable)
+		return
 	}
-	response := volumedir.Expiry{
-		Allowed:       err == nil,
-		Diverged:      errors.Is(err, volumedir.ErrDiverged),
-		ClaimIsBack:   errors.Is(err, volumedir.ErrClaimIsBack),
-		Recreated:     errors.Is(err, volumedir.ErrRecreated),
-		LastOfDeleted: errors.Is(err, volumedir.ErrLastOfDeleted),
+	var response any = answer
+	if isFormat7 {
+		response = forFormat7(answer.Fates[body.ID])
 	}
-	_ = json.NewEncoder(w).Encode(response) // without a response, the entry stays
+	_ = json.NewEncoder(w).Encode(response) // without a response, the entries stay
 }
 
-func (x ExpiryEndpoint) check(ctx context.Context, e volumedir.Entry) error {
+func (x ExpiryEndpoint) answer(ctx context.Context, node string, q volumedir.Question) (volumedir.Answer, error) {
 	epoch, err := fencing.Current(x.Paths)
 	if err != nil {
-		return err
+		return volumedir.Answer{}, err
 	}
 	cluster, err := x.Connect()
 	if err != nil {
-		return err
+		return volumedir.Answer{}, err
 	}
-	return cluster.CheckExpiry(ctx, epoch, e)
+	return cluster.InEpoch(epoch).AnswerNode(ctx, node, q, QuickTimeout)
+}
+
+// answerOfFormat7 is a fate as a node of format 7 reads it. Without it, a full disk there would delete the data
+// for which a claim waits.
+type answerOfFormat7 struct {
+	Allowed       bool `json:"allowed"`
+	Diverged      bool `json:"diverged,omitempty"`
+	ClaimIsBack   bool `json:"claimIsBack,omitempty"`
+	Recreated     bool `json:"recreated,omitempty"`
+	LastOfDeleted bool `json:"lastOfDeleted,omitempty"`
+}
+
+func forFormat7(fate volumedir.Fate) answerOfFormat7 {
+	return answerOfFormat7{
+		Allowed:       fate.IsDispensable(),
+		Diverged:      fate.Why == volumedir.WhyDiverged,
+		ClaimIsBack:   fate.Why == volumedir.WhyClaimIsBack || fate.Why == volumedir.WhyAwaited,
+		Recreated:     fate.Why == volumedir.WhyLacked,
+		LastOfDeleted: fate.Why == volumedir.WhyLastOfDeleted,
+	}
 }

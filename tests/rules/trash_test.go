@@ -43,53 +43,78 @@ func TestOnlyTrashDeletesDataOfVolumes(t *testing.T) {
 	}
 }
 
-// copyDeleters lists the functions that delete an entry of the trash or a backup. Each names the function through
-// which it asks descent.MayDelete, or says why it need not ask.
-var copyDeleters = map[string]struct{ asks, exempt string }{
-	"pkg/volumes/volumedir.Expire":  {asks: "MayExpire"},
-	"pkg/volumes/leader.expire":     {asks: "expendable"},
-	"pkg/volumes/node.purge":        {exempt: "a person has run kelp volume purge"},
-	"pkg/volumes/leader.recordCopy": {exempt: "it forgets only the first pass of a backup"},
-	"pkg/volumes/leader.pruneOne":   {exempt: "it deletes only what expire has taken out of the record"},
-	"pkg/volumes/leader.destroy":    {exempt: "it deletes only repositories without backups, and those of moves"},
+// copyDeleters lists the functions that delete an entry of the trash or a backup. Each must receive a Fate and ask
+// it, unless the list says why it need not.
+var copyDeleters = map[string]string{
+	"pkg/volumes/volumedir.Expire":     "",
+	"pkg/volumes/leader.forgetExpired": "",
+	"pkg/volumes/node.purge":           "a person has run kelp volume purge",
+	"pkg/volumes/leader.recordCopy":    "it forgets only the first pass of a backup",
+	"pkg/volumes/leader.pruneOne":      "it deletes only what forgetExpired has taken out of the record",
+	"pkg/volumes/leader.destroy":       "it deletes only repositories without backups, and those of moves",
 }
 
-func TestAutomaticDeletionsAskOneRule(t *testing.T) {
+func TestEachDeleterReceivesFate(t *testing.T) {
 	t.Parallel()
-	calls := map[string][]string{} // by package and function
-	deleting := map[string]bool{}
+	obeys := map[string]bool{} // for each function that deletes, by package and name
 	for _, s := range sources(t) {
 		if s.test() || !strings.HasPrefix(s.path, "pkg/volumes/") {
 			continue
 		}
 		for _, declaration := range s.ast.Decls {
 			f, isFunction := declaration.(*ast.FuncDecl)
-			if !isFunction {
-				continue
-			}
-			name := s.dir + "." + f.Name.Name
-			for n := range ast.Preorder(f) {
-				calls[name] = append(calls[name], calledMethod(n))
-				if deletesCopy(n, s.dir) {
-					deleting[name] = true
-				}
+			if isFunction && hasNode(f, func(n ast.Node) bool { return deletesCopy(n, s.dir) }) {
+				asks := hasNode(f, func(n ast.Node) bool { return selects(n, "Allows") })
+				obeys[s.dir+"."+f.Name.Name] = asks && hasNode(f.Type.Params, isFate)
 			}
 		}
 	}
-	for name := range deleting {
+	for name := range obeys {
 		if _, isListed := copyDeleters[name]; !isListed {
 			t.Errorf("%s deletes a copy of a volume: use Trash.Expire, or let the prune of the leader do it", name)
 		}
 	}
-	for name, d := range copyDeleters {
-		dir, _, _ := strings.Cut(name, ".")
-		asks := slices.Contains(calls[name], d.asks) && slices.Contains(calls[dir+"."+d.asks], "MayDelete")
-		if !deleting[name] {
+	for name, exemption := range copyDeleters {
+		asksFate, deletes := obeys[name]
+		if !deletes {
 			t.Errorf("%s deletes no copy: remove it from the list", name)
-		} else if d.exempt == "" && !asks {
-			t.Errorf("%s no longer asks descent.MayDelete through %s", name, d.asks)
+		} else if exemption == "" && !asksFate {
+			t.Errorf("%s must receive a volumedir.Fate, and ask whether that allows the deletion", name)
 		}
 	}
+}
+
+func TestOnlyCopiesDecidesFates(t *testing.T) {
+	t.Parallel()
+	for _, s := range sources(t) {
+		if s.test() || !strings.HasPrefix(s.path, "pkg/") || strings.HasPrefix(s.path, "pkg/volumes/copies/fates") {
+			continue
+		}
+		for n := range ast.Preorder(s.ast) {
+			if literal, isLiteral := n.(*ast.CompositeLit); isLiteral && isFate(literal.Type) && len(literal.Elts) > 0 {
+				t.Errorf("%s makes up a fate: use the result of copies.Fates", s.at(n.Pos()))
+			}
+		}
+	}
+}
+
+func hasNode(root ast.Node, match func(ast.Node) bool) bool {
+	for n := range ast.Preorder(root) {
+		if match(n) {
+			return true
+		}
+	}
+	return false
+}
+
+func selects(n ast.Node, name string) bool {
+	selector, isSelector := n.(*ast.SelectorExpr)
+	return isSelector && selector.Sel.Name == name
+}
+
+func isFate(n ast.Node) bool {
+	name, isName := n.(*ast.Ident)
+	return isName && name.Name == "Fate" || selects(n, "Fate")
 }
 
 // deletesCopy reports whether a node purges an entry, forgets a backup, or orders the deletion of backups.

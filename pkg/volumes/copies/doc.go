@@ -8,5 +8,7 @@
 // FormerVolumes finds among these copies the data that a claim lacks because it was created again, and StartOf
 // decides whether such a claim waits for that data.
 //
+// Fates says for each copy whether it stays, why, and for how long. Nothing else permits a deletion.
+//
 // Its functions are pure. Package volumes collects the Facts, and acts on a Choice.
 package copies

@@ -9,6 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/descent"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -18,6 +19,8 @@ type Facts struct {
 	// Volumes are the PersistentVolumes that kelp can back up, by name. Claims has the UIDs of all claims.
 	Volumes map[string]*corev1.PersistentVolume
 	Claims  map[types.UID]bool
+	// OtherVolumes has all other PersistentVolumes.
+	OtherVolumes map[string]*corev1.PersistentVolume
 	// ClaimsByName has all claims, by namespace/name.
 	ClaimsByName map[string]*corev1.PersistentVolumeClaim
 	// Accepted are the former volumes that a person has let go.
@@ -39,6 +42,35 @@ type Facts struct {
 	// taken over each claim. No choice waits for either.
 	Lost   map[string]bool
 	Fenced map[string][]string
+
+	Retention Retention
+}
+
+// Retention has the facts that only Fates needs.
+type Retention struct {
+	// Sets has the names of the snapshots that still exist, and Restoring the IDs of the backups that are being restored.
+	Sets, Restoring map[string]bool
+	// Excluded has the claims that are left out of backups. Transferring has the claims that are being restored or
+	// moved, or were a moment ago, so that their PersistentVolumes may be missing only because they are re-created.
+	Excluded, Transferring map[string]bool
+	// Restored is when the cluster was last restored, if its review decides about the trash. Reviewed has the nodes
+	// for which that review is done.
+	Restored time.Time
+	Reviewed map[string]bool
+	// Unscanned has the repositories whose marks the restored cluster has not read yet.
+	Unscanned map[string]bool
+	// Surveys has the responses of the Witnesses, and Gone those that have left the cluster or are declared lost.
+	Surveys map[string]Survey
+	Gone    map[string]bool
+	// KeepOn replaces KeepDeleted in the trash of the nodes that have named their own setting.
+	KeepOn map[string]time.Duration
+}
+
+// Survey is what a node confirms about its volumes.
+type Survey struct {
+	standby.Survey
+	// Arrivals says for each move or entry that Witnesses names whether this disk has got its data.
+	Arrivals map[string]bool
 }
 
 // Node is the response of a node.

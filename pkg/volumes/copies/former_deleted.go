@@ -163,12 +163,6 @@ func (v claimedVolumes) has(c Copy) bool {
 	return found && c.IsOf(sameVolume)
 }
 
-// IsLastOfDeleted reports whether an entry of a trash has the newest data of a deleted volume. All is the result of List.
-func IsLastOfDeleted(f Facts, all map[string][]Copy, e volumedir.Entry) bool {
-	deleted := f.deletedVolumes(map[string][]Copy{e.Claim: all[e.Claim]})
-	return slices.ContainsFunc(deleted[e.Claim], func(former Former) bool { return former.Entry.ID == e.ID })
-}
-
 // lastBackupOf returns the newest backup of an origin that has data. A damaged one is the last resort. It returns
 // none if an administrator has bound the volume to another claim.
 func (f Facts) lastBackupOf(list []Copy, origin string) Copy {

@@ -32,8 +32,7 @@ func (p *claimPast) released(policy corev1.PersistentVolumeReclaimPolicy, create
 
 // start returns the decision about the claim, when that has no volume yet.
 func (p *claimPast) start() string {
-	p.claim().Spec.VolumeName = ""
-	delete(p.Volumes, testVolume)
+	p.pending()
 	start := StartOf(p.Facts, List(p.Facts), "shop/db")
 	words := []string{"starts"}
 	if start.Waits() {

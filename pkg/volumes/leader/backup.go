@@ -189,7 +189,7 @@ func (b *backupRun) wasGivenUp(ctx context.Context, v volumes.Volume) bool {
 	if len(b.request.Claims) > 0 {
 		return false
 	}
-	wanted, err := b.volumeWanted(ctx, repository.Record{Claim: v.Name(), Volume: v.PV.Name})
+	wanted, err := b.IsWanted(ctx, v)
 	return err == nil && !wanted
 }
 

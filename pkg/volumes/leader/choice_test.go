@@ -71,7 +71,7 @@ func TestSilentNodeIsNotTakenToHideNothing(t *testing.T) {
 // purgeAsProposed checks that a refusal proposes to purge only the entry of a claim, and purges it.
 func (s *site) purgeAsProposed(refusal, claim string) {
 	s.t.Helper()
-	trash, err := s.ListTrash(s.t.Context(), time.Hour)
+	trash, err := s.ListTrash(s.t.Context())
 	must(s.t, err)
 	entries := trash.Of(claim)
 	if len(entries) != 1 || strings.Count(refusal, "kelp volume purge") != 1 {

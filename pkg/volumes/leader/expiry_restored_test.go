@@ -17,8 +17,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// askAsAgent returns the response of the server to the agent's question about an entry of its trash.
-func (w *world) askAsAgent(e volumedir.Entry) (response volumedir.Expiry) {
+// answerOfFormat7 is the response that a node of format 7 reads.
+type answerOfFormat7 struct{ Allowed, Diverged, ClaimIsBack, Recreated, LastOfDeleted bool }
+
+// askAsAgent returns the response of the server if an agent of format 7 asks about an entry of its trash.
+func (w *world) askAsAgent(e volumedir.Entry) (response answerOfFormat7) {
 	endpoint := volumes.ExpiryEndpoint{
 		Connect:  func() (*volumes.Cluster, error) { return w.Cluster, nil },
 		Identify: func(*http.Request) string { return "agent" },
@@ -68,7 +71,7 @@ func TestRestoredServerKeepsDataOfDeletedClaimUntilItsReview(t *testing.T) {
 		if c.review.Epoch != "" {
 			must(t, state.Put(t.Context(), w.Documents, volumes.ReviewDocument, c.review))
 		}
-		want := volumedir.Expiry{Allowed: !c.keeps, ClaimIsBack: c.keeps}
+		want := answerOfFormat7{Allowed: !c.keeps, ClaimIsBack: c.keeps}
 		for _, e := range []volumedir.Entry{back, shapeless} {
 			if got := w.askAsAgent(e); got != want {
 				t.Errorf("the review is %s: an entry with the node %q gets %+v, want %+v", c.name, e.Shape.Node, got, want)

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +14,17 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs/btrfstest"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
+
+// expectFate checks the reason that the list of the trash gives for an entry.
+func (w *world) expectFate(id string, want volumedir.Why) {
+	w.t.Helper()
+	trash, err := w.ListTrash(w.t.Context())
+	must(w.t, err)
+	i := slices.IndexFunc(trash.Entries, func(d volumes.Deleted) bool { return d.ID == id })
+	if i < 0 || trash.Entries[i].Fate.Why != want {
+		w.t.Errorf("the trash has %+v, want %s with the reason %s", trash.Entries, id, want)
+	}
+}
 
 func TestFormerStandbyCopyExpiresOnlyWhileVolumeIsWithinReach(t *testing.T) {
 	deleteClaim := func(w *world, _ string) {
@@ -52,9 +64,7 @@ func TestFormerStandbyCopyExpiresOnlyWhileVolumeIsWithinReach(t *testing.T) {
 			w.setIntercept(func(_ http.Handler, res http.ResponseWriter, req *http.Request) { endpoint.ServeHTTP(res, req) })
 			server := w.machines["server"]
 			server.Servers = func() ([]string, error) { return []string{"server"}, nil }
-			sweeper := server.Sweeper(0)
-			sweeper.CheckExpiry = server.AskExpiry
-			must(t, sweeper.Sweep(t.Context()))
+			must(t, server.Sweeper(0).Sweep(t.Context()))
 			expectFiles(t, server.Paths.LocalStorage+"/.trash/*/data/file", c.left)
 			diverged, err := volumedir.At(server.Paths.LocalStorage).Trash().ListDiverged()
 			if err != nil || (len(diverged) > 0) != (name == "disk has gone back") {
@@ -73,7 +83,7 @@ func TestNewDiskAfterMoveToStandbyIsNoDivergence(t *testing.T) {
 	must(t, os.Rename(storage+"/.standby", storage+"/.gone"))
 	entries, err := volumedir.At(w.machines["server"].Paths.LocalStorage).Trash().List()
 	must(t, err)
-	must(t, w.CheckExpiry(t.Context(), fencing.Epoch{}, entries[0]))
+	w.expectFate(entries[0].ID, volumedir.WhySuperseded)
 }
 
 func TestMovedCopyStaysIfItsTargetGoesBackToEarlierStay(t *testing.T) {
@@ -87,12 +97,11 @@ func TestMovedCopyStaysIfItsTargetGoesBackToEarlierStay(t *testing.T) {
 	must(t, w.Move(t.Context(), "shop/data", "agent", nil).Err)
 	for _, m := range w.machines {
 		entries, err := volumedir.At(m.Paths.LocalStorage).Trash().List()
-		must(t, err, w.CheckExpiry(t.Context(), fencing.Epoch{}, entries[0]))
+		must(t, err)
+		w.expectFate(entries[0].ID, volumedir.WhySuperseded)
 	}
 	goBack()
-	sweeper := w.machines["server"].Sweeper(0)
-	sweeper.CheckExpiry = w.machines["server"].AskExpiry
-	must(t, sweeper.Sweep(t.Context()))
+	must(t, w.machines["server"].Sweeper(0).Sweep(t.Context()))
 	w.expectInTrashOfServer(volumedir.NodeLost, "new")
 }
 

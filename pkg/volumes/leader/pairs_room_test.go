@@ -49,9 +49,7 @@ func (w *world) setOrigin(dir, origin string) {
 
 // sweepYoungTrash makes one pass over the trash of a node, in which no entry is old enough to expire.
 func (w *world) sweepYoungTrash(node string) {
-	sweeper := w.machines[node].Sweeper(time.Hour)
-	sweeper.CheckExpiry = w.machines[node].AskExpiry
-	must(w.t, sweeper.Sweep(w.t.Context()))
+	must(w.t, w.machines[node].Sweeper(time.Hour).Sweep(w.t.Context()))
 }
 
 func (w *world) expectReasonsInTrash(node string, want ...volumedir.Reason) {

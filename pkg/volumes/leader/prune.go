@@ -12,10 +12,12 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // prune deletes the data that no set needs. A repository that fails waits for the next prune.
@@ -25,30 +27,46 @@ func (c *controller) prune(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	all, err := c.Repositories.List(ctx)
+	judged, err := c.InEpoch(c.epoch).JudgeRepositories(ctx, "")
 	if err != nil {
 		return err
 	}
-	n, err := c.readNeeds(ctx)
-	if err != nil {
-		return err
-	}
+	all := judged.Repositories()
+	fates := judged.Fates()
 	lineages := repository.LineagesOf(slices.Collect(maps.Values(all)))
-	siblings := map[string][]string{}
-	for name, r := range all {
-		siblings[lineages.Of(r)] = append(siblings[lineages.Of(r)], name)
-	}
 	var failed []error
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		r := all[name]
-		if r.Lost || n.tidy(r) {
+		c.notePostponed(r, fates)
+		if r.Lost || judged.IsMoving(r) || isTidy(r, fates) {
 			continue
 		}
-		if err := c.pruneOne(ctx, r, siblings[lineages.Of(r)]); err != nil {
+		var related []string
+		for _, other := range all {
+			if other.Claim == r.Claim || lineages.Of(other) == lineages.Of(r) {
+				related = append(related, other.Name)
+			}
+		}
+		if err := c.pruneOne(ctx, r, related); err != nil {
 			failed = append(failed, fmt.Errorf("delete old backups of %s: %w", r.Claim, err))
 		}
 	}
 	return errors.Join(failed[:min(len(failed), 10)]...)
+}
+
+// isTidy reports whether a repository contains only backups that stay.
+func isTidy(r repository.Record, fates map[copies.ID]volumedir.Fate) bool {
+	hasExpired := slices.ContainsFunc(r.Backups, func(b repository.Backup) bool { return fates[copies.BackupID(b.ID)].Allows(false) })
+	return r.HasBackups() && !r.Untidy && !hasExpired
+}
+
+// notePostponed records whether a backup of a repository stays only because of a restore or a move.
+func (c *controller) notePostponed(r repository.Record, fates map[copies.ID]volumedir.Fate) {
+	for _, b := range r.Backups {
+		if fates[copies.BackupID(b.ID)].Why == volumedir.WhyInTransfer {
+			c.prunePostponed.Store(true)
+		}
+	}
 }
 
 // repeatPostponedPrune asks for a prune if the last prune has spared backups because of a restore or a move.
@@ -64,86 +82,49 @@ func (c *controller) repeatPostponedPrune(ctx context.Context) error {
 	return err
 }
 
-// awaitsMarks reports whether a repository from before a restore has backups without stamps, and no scan has read
-// which of them must stay. That wait ends after a time only if the location may be gone for good, or is a bucket, in
-// which kelp deletes no such repository.
-func (c *controller) awaitsMarks(ctx context.Context, r repository.Record) bool {
-	if r.Epoch == c.epoch.ID || !r.HasBackups() || r.Backups[0].Stamp.IsRecorded() {
-		return false
-	}
-	scanned, err := state.Get[scans](ctx, c.Documents, scannedDocument)
-	if err == nil && scanned.Epochs[scanKey(r.Location)] == c.epoch.ID {
-		return false
-	}
-	gone, _ := c.GoneWithServer(ctx, r.Location) // after an error, the backups wait
-	mayBeGone := gone || r.Missing() || r.Location.InBucket()
-	return !mayBeGone || time.Since(c.epoch.At) < volumes.InheritAfter
-}
-
-// expire removes the backups that are not needed from the record of a repository, and reports whether its
-// files need work. It reads all again, because a prune can wait for hours. siblings are the names of all
-// repositories with the same lineage. The caller must have the repository's lock.
-func (c *controller) expire(ctx context.Context, r *repository.Record, siblings []string) (untidy bool, err error) {
-	// The volume comes first: a transfer that has re-created it meanwhile is then among the operations.
-	wanted, err := c.volumeWanted(ctx, *r)
-	if err != nil {
+// expire removes the expired backups from the record of a repository, and reports whether its files need work. It
+// reads all again, because a prune can wait for hours. Related has the names of all repositories with the same claim
+// or lineage. The caller must have the repository's lock.
+func (c *controller) expire(ctx context.Context, r *repository.Record, related []string) (untidy bool, err error) {
+	judged, err := c.InEpoch(c.epoch).JudgeRepositories(ctx, r.Claim, related...)
+	if err != nil || judged.IsMoving(*r) {
 		return false, err
 	}
-	var ofFormer []string
-	if !wanted && r.HasBackups() {
-		if ofFormer, err = c.keptOfFormer(ctx, *r); err != nil {
-			return false, err
-		}
-		wanted = len(ofFormer) > 0 // a claim that comes back suspends the release of its data
-	}
-	n, err := c.readNeeds(ctx)
-	if err != nil {
-		return false, err
-	}
-	mayBeBack := r.Move == "" && !wanted && n.transferred(r.Claim)
-	if mayBeBack {
-		c.prunePostponed.Store(true)
-	}
-	if mayBeBack || n.moving(*r) {
-		return false, nil
-	}
-	if !wanted { // an undelete can have finished since the first look
-		if wanted, err = c.volumeWanted(ctx, *r); err != nil {
-			return false, err
-		}
-	}
-	all, gone, err := c.siblingsOf(ctx, siblings)
-	if err != nil {
-		return false, err
-	}
-	listed := r.BackupIDs() // the set of a backup that a scan has added since may not be in n
+	listed := judged.Repositories()[r.Name].BackupIDs()
 	err = c.Repositories.Change(ctx, *r, func(now *repository.Record) {
-		all[now.Name] = *now
-		mayExpire := expendable(all, gone, wanted)
-		now.Backups = slices.DeleteFunc(now.Backups, func(b repository.Backup) bool {
-			kept := !mayExpire[b.ID] || slices.Contains(ofFormer, b.ID) || n.keeps(b) || !slices.Contains(listed, b.ID)
-			expired := now.Move != "" || !kept
-			if expired {
-				now.Forgotten, now.Untidy = append(now.Forgotten, b.ID), true
+		fates := judged.With(*now).Fates()
+		for _, id := range now.BackupIDs() {
+			if !slices.Contains(listed, id) { // a scan has added it since, and its set may be unknown
+				delete(fates, copies.BackupID(id))
 			}
-			return expired
-		})
+		}
+		c.notePostponed(*now, fates)
+		forgetExpired(now, fates)
 		*r = *now
 	})
 	untidy = r.Untidy || len(r.Backups) == 0
 	return err == nil && untidy, repository.IgnoreDeleted(err)
 }
 
-func (c *controller) pruneOne(ctx context.Context, r repository.Record, siblings []string) error {
+// forgetExpired takes the expired backups out of a record. The passes of a finished move are no copies of a claim.
+func forgetExpired(r *repository.Record, fates map[copies.ID]volumedir.Fate) {
+	r.Backups = slices.DeleteFunc(r.Backups, func(b repository.Backup) bool {
+		expired := r.Move != "" || fates[copies.BackupID(b.ID)].Allows(false)
+		if expired {
+			r.Forgotten = append(r.Forgotten, b.ID)
+			r.Untidy = true
+		}
+		return expired
+	})
+}
+
+func (c *controller) pruneOne(ctx context.Context, r repository.Record, related []string) error {
 	ctx, release, err := c.locks.borrow(ctx, lockKey(r))
 	if err != nil {
 		return err
 	}
 	defer release()
-	if c.awaitsMarks(ctx, r) {
-		return nil
-	}
-	if untidy, err := c.expire(ctx, &r, siblings); err != nil || !untidy {
+	if untidy, err := c.expire(ctx, &r, related); err != nil || !untidy {
 		return err
 	}
 	complete := false

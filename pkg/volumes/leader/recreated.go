@@ -18,7 +18,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
-	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
 const (
@@ -114,21 +113,4 @@ func recreatedProblem(formers []copies.Former) health.Problem {
 		p.Severity = health.Error
 	}
 	return p
-}
-
-// keptOfFormer returns the IDs of the backups in a repository that stay because their claim was created again
-// without that data.
-func (c *controller) keptOfFormer(ctx context.Context, r repository.Record) (ids []string, _ error) {
-	found, err := c.FindCopies(ctx, volumes.Search{Claim: r.Claim, OnlyTrash: true, Timeout: volumes.QuickTimeout})
-	if err != nil {
-		return nil, err
-	}
-	for _, former := range found.FormerVolumes()[r.Claim] {
-		for _, c := range found.Of(r.Claim) {
-			if c.Backup.Repository.Volume == r.Volume && former.Keeps(c) {
-				ids = append(ids, c.Backup.ID)
-			}
-		}
-	}
-	return ids, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // newWorldWithLostTarget has a volume that has moved to the server, and has lost its directory there.
@@ -17,14 +18,16 @@ func newWorldWithLostTarget(t *testing.T) *world {
 	w.install("agent", "orders", 9*24*time.Hour)
 	must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
 	w.settle()
-	must(t, w.CheckSpare(t.Context(), w.expectTrash("moved on agent: orders").Entries[0]))
+	w.expectFate(w.expectTrash("moved on agent: orders").Entries[0].ID, volumedir.WhySuperseded)
 	must(t, os.RemoveAll(w.expect("data", "server", "orders")))
 	return w
 }
 
 func TestPurgeWithoutNameSparesLastCopyOfClaim(t *testing.T) {
 	w := newWorldWithLostTarget(t)
-	expectError(t, w.CheckSpare(t.Context(), w.expectTrash("moved on agent: orders").Entries[0]), "is missing")
+	if d := w.expectTrash("moved on agent: orders").Entries[0]; d.Fate.Ends() || d.Fate.Why != volumedir.WhyOutOfReach {
+		t.Errorf("the last copy has the fate %+v", d.Fate)
+	}
 }
 
 func TestLastCopyGetsTheTimeOfItsDeletedClaim(t *testing.T) {
@@ -43,7 +46,7 @@ func TestClaimThatComesBackEmptyIsReportedWithTheSourceOfItsMove(t *testing.T) {
 	remedy := w.expectRecreated(w.newLeaderOfRecreated(), "in the trash of node agent")
 	w.expireTrash()
 	w.expireTrash()
-	entry := w.expectTrash("deleted on agent: orders").Entries[0]
+	entry := w.expectTrash("moved on agent: orders").Entries[0]
 	if !strings.Contains(remedy, "kelp volume undelete shop/data --id "+entry.ID) {
 		t.Fatalf("the remedy is %q", remedy)
 	}

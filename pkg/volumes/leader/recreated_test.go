@@ -65,9 +65,7 @@ func (w *world) expectRecreated(leader *recreatedClaims, want string) string {
 // expireTrash lets all entries reach the end of their usual time.
 func (w *world) expireTrash() {
 	for _, m := range w.machines {
-		sweeper := m.Sweeper(0)
-		sweeper.CheckExpiry = m.AskExpiry
-		must(w.t, sweeper.Sweep(w.t.Context()))
+		must(w.t, m.Sweeper(0).Sweep(w.t.Context()))
 	}
 }
 
@@ -91,8 +89,8 @@ func TestClaimThatComesBackEmptyKeepsItsDataUntilUndelete(t *testing.T) {
 	w.expireTrash()
 	w.expectBackups("data", "last")
 	entry := w.expectTrash("deleted on agent: orders").Entries[0].Entry
-	if answer := w.askAsAgent(entry); answer != (volumedir.Expiry{Recreated: true}) {
-		t.Errorf("the server answers %+v, with which a node of format 6 must keep the entry unless its disk is full", answer)
+	if answer := w.askAsAgent(entry); answer != (answerOfFormat7{Recreated: true}) {
+		t.Errorf("the server answers %+v, with which a node of format 7 must keep the entry unless its disk is full", answer)
 	}
 
 	leader := w.newLeaderOfRecreated()
@@ -193,18 +191,4 @@ func TestShortLivedAndEmptyVolumesExpireWithoutWarning(t *testing.T) {
 	w.expectRecreated(w.newLeaderOfRecreated(), "")
 	w.expireTrash()
 	w.expectTrash()
-}
-
-func TestEntryStaysWhileSilentNodeCanShowReturnOfClaim(t *testing.T) {
-	w := newWorld(t)
-	w.install("agent", "orders", 9*24*time.Hour)()
-	entry := w.expectTrash("deleted on agent: orders").Entries[0].Entry
-	w.setDown("server", true)
-	if w.askAsAgent(entry).Allowed {
-		t.Error("the entry may expire without the answer of a node")
-	}
-	w.setDown("server", false)
-	if !w.askAsAgent(entry).Allowed {
-		t.Error("the entry stays although its claim has not come back")
-	}
 }

@@ -3,7 +3,6 @@ package leader
 import (
 	"slices"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -51,7 +50,7 @@ func TestLostNodeKeepsDataOfRestoredVolumes(t *testing.T) {
 		must(t, w.SetAside(t.Context(), "agent", func(message string) { t.Log(message) }))
 	}
 	w.expect("unsaved", "agent", "only")
-	if trash, err := w.ListTrash(t.Context(), time.Hour); err != nil || len(trash.Entries) != 1 || !trash.Entries[0].Expires.IsZero() {
+	if trash, err := w.ListTrash(t.Context()); err != nil || len(trash.Entries) != 1 || !trash.Entries[0].Expires.IsZero() {
 		t.Fatalf("the trash is %+v: %v", trash, err)
 	}
 	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)

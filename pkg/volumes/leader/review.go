@@ -47,11 +47,11 @@ func (c *controller) runReview(ctx context.Context, cache *nodecache.Cache) erro
 			c.reviewChanged.Send()
 		}
 	})
-	var seen scans
+	var seen volumes.Scans
 	loop := poll.Loop{Every: upkeepEvery, Changed: c.reviewChanged, Settle: time.Second, Warning: "failed to compare volumes with their other copies, retrying"}
 	return loop.RunTimed(ctx, func(ctx context.Context) (time.Duration, error) {
 		list, unlisted := nodes.Lister().List(labels.Everything())
-		scanned, unread := state.Get[scans](ctx, c.Documents, scannedDocument)
+		scanned, unread := state.Get[volumes.Scans](ctx, c.Documents, volumes.ScannedDocument)
 		r, err := state.Get[volumes.Review](ctx, c.Documents, volumes.ReviewDocument)
 		if err := errors.Join(unlisted, unread, err); err != nil || r.Epoch != c.epoch.ID {
 			return pauseAfter(c.epoch.At), err

@@ -154,7 +154,10 @@ func TestEntryThatIsKeptAfterItsListingDoesNotExpire(t *testing.T) {
 	s.play(step{action: deleteClaim})
 	storage := s.machines["agent"].Paths.LocalStorage
 	sweeper := s.machines["agent"].Sweeper(0)
-	sweeper.CheckExpiry = func(_ context.Context, e volumedir.Entry) error { return volumedir.At(storage).Trash().KeepDiverged(e) }
+	sweeper.Ask = func(_ context.Context, q volumedir.Question) (volumedir.Answer, error) {
+		e := q.Entries[0].Entry
+		return volumedir.Answer{Fates: map[string]volumedir.Fate{e.ID: {Kind: volumedir.Expired}}}, volumedir.At(storage).Trash().KeepDiverged(e)
+	}
 	must(t, sweeper.Sweep(t.Context()))
 	expectFiles(t, storage+"/.trash/*/data/"+recordPrefix+"*", 2)
 }

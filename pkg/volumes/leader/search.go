@@ -10,12 +10,10 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
-
-// scannedDocument has the ID of the epoch in which each location was last scanned.
-const scannedDocument = "volumes/scanned"
 
 // search adds the backups that a restore or reset has taken from the datastore. It scans each location
 // of this server once in an epoch, because a second scan would bring back what has expired since.
@@ -46,8 +44,8 @@ func (r recovery) search(ctx context.Context) error {
 }
 
 func (r recovery) scanOnce(ctx context.Context, at repository.Location) error {
-	key := scanKey(at)
-	scanned, err := state.Get[scans](ctx, r.Documents, scannedDocument)
+	key := volumes.ScanKey(at)
+	scanned, err := state.Get[volumes.Scans](ctx, r.Documents, volumes.ScannedDocument)
 	if err != nil || scanned.Epochs[key] == r.Epoch {
 		return err
 	}
@@ -66,7 +64,7 @@ func (r recovery) scanOnce(ctx context.Context, at repository.Location) error {
 			log.G(ctx).WithError(e.Err).WithField("path", e.Record.Path()).Warn("failed to read volume backups")
 		}
 	}
-	return state.Update(ctx, r.Documents, scannedDocument, func(now *scans) error {
+	return state.Update(ctx, r.Documents, volumes.ScannedDocument, func(now *volumes.Scans) error {
 		if now.Epochs == nil {
 			now.Epochs = map[string]string{}
 		}
@@ -89,17 +87,6 @@ func (r recovery) isAway(ctx context.Context, at repository.Location) (bool, err
 		}
 	}
 	return false, nil
-}
-
-type scans struct {
-	Epochs map[string]string `json:"epochs"`
-}
-
-func scanKey(at repository.Location) string {
-	if at.InBucket() {
-		return at.Path
-	}
-	return at.Server + ":" + at.Path
 }
 
 // markLost hides the backups that were on the disk of an earlier machine with the name of this server.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 )
 
@@ -24,6 +25,7 @@ var expireBackups = action{
 			}
 		}
 		s.ageTransfers(ctx)
+		s.listedFates = s.listFates(ctx, copies.Backup, "")
 		must(s.t, s.Operations.Submit(ctx, operation.New(operation.Prune)))
 		return effect{prunes: true, mayDelete: func(c foundCopy) bool { return c.repository != "" }}
 	},

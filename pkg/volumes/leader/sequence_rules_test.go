@@ -38,6 +38,9 @@ func (s *site) check(before []foundCopy, e effect) violation {
 	purges := strings.Join(s.purges, "\n")
 	s.state.Unlock()
 	found := s.checkKept(before, after, e, purges)
+	if found.rule == "" {
+		found = s.checkFates(after)
+	}
 	if found.rule == "" && e.expires {
 		found = s.checkExpiry(before, after)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 )
 
@@ -70,6 +71,8 @@ type site struct {
 	format6 sync.Map
 	// delay is how far the clock of the review is ahead.
 	delay time.Duration
+	// listedFates has the copies as kelp volume list has shown them before the current step let time pass.
+	listedFates []volumes.Copy
 
 	// requests counts the requests for jobs that wait for their response.
 	requests atomic.Int64
@@ -178,6 +181,7 @@ func (s *site) take(next step) violation {
 	s.listensToEvents = false
 	s.state.Unlock()
 	s.lost = ""
+	s.listedFates = nil
 	maps.DeleteFunc(s.givenUp, func(name string, _ bool) bool { return s.isUp(name) })
 	before := s.findCopies()
 	s.noteForgotten(next, before)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -199,10 +200,10 @@ var emptyTrash = action{
 		if next.variant == 0 {
 			return s.expire(ctx, next.node)
 		}
-		trash, err := s.ListTrash(ctx, 0)
+		trash, err := s.InEpoch(s.epoch).ListTrash(ctx)
 		must(s.t, err)
 		if next.variant == 1 {
-			isSpared := func(d volumes.Deleted) bool { return !d.Expendable() || s.CheckSpare(ctx, d) != nil }
+			isSpared := func(d volumes.Deleted) bool { return !d.Fate.Ends() }
 			must(s.t, s.Purge(ctx, slices.DeleteFunc(trash.Entries, isSpared)))
 			return effect{mayDelete: foundCopy.isExpendable}
 		}
@@ -218,6 +219,7 @@ var expireAll = action{forms: []string{"let the trash of all nodes expire"}, onl
 func (s *site) expire(ctx context.Context, nodes ...string) effect {
 	for _, name := range nodes {
 		if s.isUp(name) {
+			s.listedFates = append(s.listedFates, s.listFates(ctx, copies.Trash, name)...)
 			must(s.t, s.sweep(ctx, name, 0))
 		}
 	}
@@ -227,6 +229,8 @@ func (s *site) expire(ctx context.Context, nodes ...string) effect {
 // sweep makes one pass over the trash of a node, which keeps its entries for some time.
 func (s *site) sweep(ctx context.Context, name string, keep time.Duration) error {
 	sweeper := s.machines[name].Sweeper(keep)
-	sweeper.CheckExpiry = func(ctx context.Context, e volumedir.Entry) error { return s.CheckExpiry(ctx, s.epoch, e) }
+	sweeper.Ask = func(ctx context.Context, q volumedir.Question) (volumedir.Answer, error) {
+		return s.InEpoch(s.epoch).AnswerNode(ctx, name, q, 0)
+	}
 	return sweeper.Sweep(ctx)
 }

@@ -28,7 +28,7 @@ import (
 // expectTrash checks the entries of all nodes, the oldest first, as "REASON on NODE: CONTENT".
 func (w *world) expectTrash(want ...string) volumes.Trash {
 	w.t.Helper()
-	trash, err := w.ListTrash(w.t.Context(), time.Hour)
+	trash, err := w.ListTrash(w.t.Context())
 	must(w.t, append(trash.Unknown, err)...)
 	var got []string
 	for _, d := range trash.Entries {

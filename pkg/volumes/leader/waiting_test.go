@@ -50,6 +50,10 @@ func newWorldWithWaitingClaim(t *testing.T) (*world, *corev1.PersistentVolumeCla
 func TestWaitingClaimGetsItsDataWithCommandOfItsEvent(t *testing.T) {
 	w, claim := newWorldWithWaitingClaim(t)
 	w.expireTrash()
+	entry := w.expectTrash("deleted on agent: orders").Entries[0]
+	if answer := w.askAsAgent(entry.Entry); entry.Fate.Allows(true) || answer != (answerOfFormat7{ClaimIsBack: true}) {
+		t.Errorf("a full disk can delete the awaited data: its fate is %+v, and format 7 reads %+v", entry.Fate, answer)
+	}
 	tracker := health.NewTracker("volumes")
 	_, err := w.newLeaderOfRecreated().report(tracker.Context(t.Context()))
 	if problems := tracker.Problems(); err != nil || len(problems) != 1 || problems[0].Severity != health.Error {

@@ -53,7 +53,7 @@ func TestDivergedCopyOfEveryReleaseNeverExpires(t *testing.T) {
 		t.Run(fmt.Sprint(format), func(t *testing.T) {
 			cfg, e := oldDivergedCopy(t, format)
 			s := NewSweeper(cfg)
-			s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
+			s.Ask = allowingAll
 			s.short = func(string, int64) (bool, error) { return true, nil }
 			s.warn = func(_ context.Context, message string) { t.Error(message) }
 			for _, years := range []int{0, 1, 2} {

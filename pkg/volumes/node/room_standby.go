@@ -15,23 +15,23 @@ import (
 )
 
 // reclaimSuperseded deletes superseded entries in their order, until standby copies have room for some more
-// bytes. It skips an entry unless isConfirmed reports that a better copy exists now.
-func (r reclaimer) reclaimSuperseded(ctx context.Context, entries []volumedir.Entry, bytes int64, isConfirmed func(volumedir.Entry) bool) error {
+// bytes. FateOf returns the current fate of the first of some entries.
+func (r reclaimer) reclaimSuperseded(ctx context.Context, entries []volumedir.Entry, bytes int64, fateOf func([]volumedir.Entry) volumedir.Fate) error {
 	space, err := disk.Measure(r.trash.Dir())
 	if err != nil {
 		return err
 	}
 	need := bytes + btrfs.TrashRoom(space)
 	var failed []error
-	for _, e := range entries {
+	for i, e := range entries {
 		if !e.IsSuperseded() {
 			continue
 		}
 		if err := btrfs.CheckRoom(r.trash.Dir(), need); !errors.Is(err, unix.ENOSPC) {
 			return errors.Join(append(failed, err)...)
 		}
-		if isConfirmed(e) {
-			failed = append(failed, r.reclaim(ctx, e, volumedir.Allowed, need))
+		if fate := fateOf(entries[i:]); fate.IsDispensable() {
+			failed = append(failed, r.reclaim(ctx, e, fate, need))
 		}
 	}
 	return errors.Join(failed...)
@@ -46,7 +46,7 @@ func (s *Sweeper) makeRoomForPairs(ctx context.Context, now time.Time) error {
 	if err != nil || !hasPairs {
 		return err
 	}
-	return s.reclaimSuperseded(ctx, s.entries, 0, func(e volumedir.Entry) bool { return s.isAllowed(ctx, e, now) })
+	return s.reclaimSuperseded(ctx, s.entries, 0, func(next []volumedir.Entry) volumedir.Fate { return s.fateOf(ctx, next, now, false) })
 }
 
 // makeRoomForStandby deletes superseded entries for a new standby copy. It returns an error unless that fits
@@ -62,7 +62,10 @@ func (t *task) makeRoomForStandby(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = r.reclaimSuperseded(ctx, entries, t.Room.Bytes, func(e volumedir.Entry) bool { return t.AskExpiry(ctx, e) == nil })
+	err = r.reclaimSuperseded(ctx, entries, t.Room.Bytes, func(next []volumedir.Entry) volumedir.Fate {
+		answer, _ := t.AskServers(ctx, volumedir.Question{Entries: []volumedir.AgedEntry{{Entry: next[0]}}}) // without one, the entry stays
+		return answer.Fates[next[0].ID]
+	})
 	if err != nil {
 		return err
 	}

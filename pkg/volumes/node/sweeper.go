@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -30,36 +32,28 @@ const (
 type Sweeper struct {
 	reclaimer
 	keep atomic.Int64 // a time.Duration
-	// CheckExpiry is called just before the deletion of an entry that may be the last copy, unless it is
-	// nil. An error keeps the entry.
-	CheckExpiry func(context.Context, volumedir.Entry) error
+	// Ask returns what a server says about entries. It is called directly before their deletion.
+	Ask func(context.Context, volumedir.Question) (volumedir.Answer, error)
 
 	// The other fields are only used by Run.
 	entries          []volumedir.Entry
 	deleted          map[string]time.Time // when the age was zero, by ID; only the monotonic reading counts
 	listed, modified time.Time
-	recorded         time.Time            // the last call of recordAges that wrote
-	refused          map[string]time.Time // when CheckExpiry has last kept an entry, by ID
-	// back has the entries for which a server has reported volumedir.ErrClaimIsBack.
-	back map[string]bool
-	// recreated says for each entry whether the last clear answer of a server was volumedir.ErrRecreated.
-	recreated map[string]bool
-	// purges has a problem for each such entry that a full disk has deleted.
-	purges   []health.Problem
-	timedOut bool // CheckExpiry has timed out in this pass
+	recorded         time.Time          // the last call of recordAges that wrote
+	refusals         map[string]refusal // by ID
+	inquiry          inquiry            // of this pass
+	// purges has a problem for each entry with the former data of a claim that a full disk has deleted.
+	purges []health.Problem
 }
 
 // NewSweeper returns a Sweeper that is not running yet.
 func NewSweeper(cfg config.Config) *Sweeper {
-	m := MachineOf(cfg)
-	s := m.Sweeper(time.Duration(cfg.Volumes.KeepDeleted))
-	s.CheckExpiry = m.AskExpiry
-	return s
+	return MachineOf(cfg).Sweeper(time.Duration(cfg.Volumes.KeepDeleted))
 }
 
 // Sweeper returns a Sweeper of the machine that keeps entries for a time.
 func (m Machine) Sweeper(keep time.Duration) *Sweeper {
-	s := &Sweeper{reclaimer: m.reclaimer(), refused: map[string]time.Time{}, back: map[string]bool{}, recreated: map[string]bool{}}
+	s := &Sweeper{reclaimer: m.reclaimer(), Ask: m.AskServers, refusals: map[string]refusal{}}
 	s.keep.Store(int64(keep))
 	return s
 }
@@ -91,25 +85,27 @@ func (s *Sweeper) Sweep(ctx context.Context) error {
 
 func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	failed := []error{s.list(ctx, now)}
-	s.timedOut = false
-	var kept []volumedir.Entry
+	s.inquiry = inquiry{}
+	var due []volumedir.Entry
 	for _, e := range s.entries {
-		if s.age(e, now) < s.Keep() {
-			kept = append(kept, e)
-			continue
+		// The age of former data starts again with each answer, until a person has decided.
+		if s.age(e, now) >= s.Keep() || s.refusals[e.ID].fate.IsFormerData() {
+			due = append(due, e)
 		}
-		deleted, err := s.trash.Expire(ctx, e.ID, s.answerFor(ctx, e, now), false)
+	}
+	gone := map[string]bool{}
+	for i, e := range due {
+		deleted, err := s.trash.Expire(ctx, e, s.fateOf(ctx, due[i:], now, false), false)
+		gone[e.ID] = deleted
 		switch {
 		case err != nil:
 			failed = append(failed, err)
 		case deleted:
 			log.G(ctx).WithField("name", e.Claim).WithField("path", s.trash.Path(e.ID)).
 				Info("deleted expired volume from the trash")
-		default:
-			kept = append(kept, e)
 		}
 	}
-	s.entries = kept
+	s.entries = slices.DeleteFunc(s.entries, func(e volumedir.Entry) bool { return gone[e.ID] })
 	s.recordAges(ctx, now)
 	failed = append(failed, s.makeRoom(ctx, now))
 	s.reportPurges(ctx, now)
@@ -131,22 +127,20 @@ func (s *Sweeper) makeRoom(ctx context.Context, now time.Time) error {
 	}
 	defer release()
 	failed := []error{s.makeRoomForPairs(ctx, now)}
-	var last []volumedir.Entry
-	for _, e := range s.entries {
-		short, err := s.short(s.trash.Dir(), 0)
-		if err != nil || !short {
-			return errors.Join(append(failed, err)...)
-		}
-		answer := s.answerFor(ctx, e, now)
-		switch {
-		case !e.MayExpire(answer, true):
-		case s.goesLast(ctx, e):
-			last = append(last, e)
-		default:
-			failed = append(failed, s.reclaim(ctx, e, answer, 0))
+	for _, isLastRound := range []bool{false, true} {
+		for i, e := range s.entries {
+			short, err := s.short(s.trash.Dir(), 0)
+			if err != nil || !short {
+				return errors.Join(append(failed, err)...)
+			}
+			if !atomicfile.Exists(s.trash.Path(e.ID)) {
+				continue
+			}
+			if fate := s.fateOf(ctx, s.entries[i:], now, true); fate.Allows(true) && (fate.Kind != volumedir.LastResort || isLastRound) {
+				failed = append(failed, s.reclaimEarly(ctx, e, fate, now))
+			}
 		}
 	}
-	failed = append(failed, s.reclaimLast(ctx, last, now))
 	return errors.Join(failed...)
 }
 
@@ -175,8 +169,6 @@ func (s *Sweeper) list(ctx context.Context, now time.Time) error {
 		deleted[e.ID] = known
 	}
 	s.deleted = deleted
-	maps.DeleteFunc(s.refused, func(id string, _ time.Time) bool { return deleted[id].IsZero() })
-	maps.DeleteFunc(s.back, func(id string, _ bool) bool { return deleted[id].IsZero() })
-	maps.DeleteFunc(s.recreated, func(id string, _ bool) bool { return deleted[id].IsZero() })
+	maps.DeleteFunc(s.refusals, func(id string, _ refusal) bool { return deleted[id].IsZero() })
 	return s.trash.Tidy(ctx, now.Add(-time.Hour))
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// recordInterval is the time between records of the ages. A restart makes an entry younger by at most that.
+// recordInterval is the longest time between records of the ages. A restart makes an entry younger by at most that,
+// and so does a listing.
 const recordInterval = 10 * time.Minute
 
 // age returns for how long kelp has run since an entry came to the trash. It never uses the wall clock,
@@ -20,7 +21,7 @@ func (s *Sweeper) age(e volumedir.Entry, now time.Time) time.Duration {
 
 // recordAges lets the ages outlast a restart. After a failure, entries only stay longer.
 func (s *Sweeper) recordAges(ctx context.Context, now time.Time) {
-	if now.Sub(s.recorded) < recordInterval {
+	if now.Sub(s.recorded) < min(recordInterval, max(s.Keep()/100, sweepInterval)) {
 		return
 	}
 	s.recorded = now

@@ -1,11 +1,8 @@
 package node
 
 import (
-	"context"
 	"testing"
 	"time"
-
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 const (
@@ -19,7 +16,7 @@ func runAfterRestart(t *testing.T, earlier *Sweeper, start time.Time, uptime tim
 	t.Helper()
 	s := Machine{}.Sweeper(week)
 	s.reclaimer = earlier.reclaimer
-	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
+	s.Ask = allowingAll
 	for passed := time.Duration(0); passed <= uptime; passed += time.Hour {
 		must(t, s.sweep(t.Context(), start.Add(passed)))
 	}

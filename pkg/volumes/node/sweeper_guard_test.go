@@ -28,7 +28,7 @@ func TestSourceOfMoveOutlastsAgeAndFullDiskUntilServerAgrees(t *testing.T) {
 			t.Fatalf("after %s, the trash has %v", age, left())
 		}
 	}
-	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
+	s.Ask = allowingAll
 	must(t, s.sweep(t.Context(), time.Now().Add(week+2*time.Hour)))
 	if len(left()) > 0 {
 		t.Errorf("the trash has %v", left())
@@ -47,7 +47,7 @@ func TestSourceOfConversionExpiresOnlyIfServerAgrees(t *testing.T) {
 	if !slices.Equal(left(), []string{"converted"}) {
 		t.Fatalf("without a server, the trash has %v", left())
 	}
-	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
+	s.Ask = allowingAll
 	must(t, s.sweep(t.Context(), time.Now().Add(week+2*time.Hour)))
 	if len(left()) > 0 {
 		t.Errorf("the trash has %v", left())

@@ -16,37 +16,19 @@ import (
 // reportPurgeFor is how long a node reports that it has deleted the former data of a claim that was created again.
 const reportPurgeFor = 24 * time.Hour
 
-// goesLast reports whether an entry has the former data of a claim that was created again. A full disk can be why
-// no server has responded, and then this disk must tell.
-func (s *Sweeper) goesLast(ctx context.Context, e volumedir.Entry) bool {
-	if isRecreated, isKnown := s.recreated[e.ID]; isKnown {
-		return isRecreated
-	}
-	if e.Reason != volumedir.ClaimDeleted || e.Shape.IsShortLived(e.Until) {
-		return false
-	}
-	return s.hasSuccessor(e) && !isEmpty(ctx, s.trash.Path(e.ID))
-}
-
-// hasSuccessor reports whether this node has a volume for a claim with the same name as that of an entry.
-func (s *Sweeper) hasSuccessor(e volumedir.Entry) bool {
+// hasSuccessor reports whether an entry has data, and this node has a volume for a claim with the same name.
+func (s *Sweeper) hasSuccessor(ctx context.Context, e volumedir.Entry) bool {
 	all, _ := volumedir.At(filepath.Dir(s.trash.Dir())).List() // without a list, the entry has its usual place
-	return slices.ContainsFunc(all, func(v volumedir.Volume) bool {
+	hasVolume := slices.ContainsFunc(all, func(v volumedir.Volume) bool {
 		return volumedir.ClaimOf(filepath.Base(v.Path)) == volumedir.ClaimOf(e.Directory)
 	})
+	return hasVolume && !isEmpty(ctx, s.trash.Path(e.ID))
 }
 
-// reclaimLast deletes the entries that go last while space is still short, and records a problem for each.
-func (s *Sweeper) reclaimLast(ctx context.Context, entries []volumedir.Entry, now time.Time) error {
-	var failed []error
-	for _, e := range entries {
-		if !atomicfile.Exists(s.trash.Path(e.ID)) {
-			continue // a person has undeleted or purged it
-		}
-		failed = append(failed, s.reclaim(ctx, e, volumedir.Unconfirmed, 0))
-		if atomicfile.Exists(s.trash.Path(e.ID)) {
-			continue
-		}
+// reclaimEarly deletes an entry while space is short. It records a problem if that was the last resort.
+func (s *Sweeper) reclaimEarly(ctx context.Context, e volumedir.Entry, fate volumedir.Fate, now time.Time) error {
+	err := s.reclaim(ctx, e, fate, 0)
+	if fate.Kind == volumedir.LastResort && !atomicfile.Exists(s.trash.Path(e.ID)) {
 		s.purges = append(s.purges, health.Problem{
 			Code:   health.VolumePurgedEarly,
 			Object: e.Claim,
@@ -55,10 +37,10 @@ func (s *Sweeper) reclaimLast(ctx context.Context, entries []volumedir.Entry, no
 			Since:  now,
 		})
 	}
-	return errors.Join(failed...)
+	return err
 }
 
-// reportPurges reports the problems of reclaimLast until they are old.
+// reportPurges reports the problems of reclaimEarly until they are old.
 func (s *Sweeper) reportPurges(ctx context.Context, now time.Time) {
 	if len(s.purges) == 0 {
 		return

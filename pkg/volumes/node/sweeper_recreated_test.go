@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,12 +18,12 @@ func TestFormerDataOfRecreatedClaimGoesLastWithAlert(t *testing.T) {
 	t.Parallel()
 	s, left := sweeperWith(t, "recreated", "older", "newest")
 	s.warn = func(context.Context, string) {}
-	s.CheckExpiry = func(_ context.Context, e volumedir.Entry) error {
+	s.Ask = answering(func(e volumedir.Entry) volumedir.Fate {
 		if e.Claim == "shop/recreated" {
-			return volumedir.ErrRecreated
+			return volumedir.Fate{Kind: volumedir.LastResort, Why: volumedir.WhyLacked}
 		}
-		return nil
-	}
+		return mayGo
+	})
 	tracker := health.NewTracker("trash")
 	ctx := tracker.Context(t.Context())
 	now := time.Now()
@@ -62,7 +61,7 @@ func TestFullDiskWithoutServerRecognizesRecreatedClaim(t *testing.T) {
 		must(t, os.Mkdir(filepath.Join(filepath.Dir(s.trash.Dir()), dir), 0o777))
 	}
 	s.warn = func(context.Context, string) {}
-	s.CheckExpiry = func(context.Context, volumedir.Entry) error { return io.EOF }
+	s.Ask = noServer
 	s.short = func(string, int64) (bool, error) { return len(left()) > 1, nil }
 	must(t, s.sweep(t.Context(), time.Now()))
 	if !slices.Equal(left(), []string{"recreated"}) {

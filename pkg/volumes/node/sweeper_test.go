@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,28 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
+// mayGo is the fate of an entry whose time is over.
+var mayGo = volumedir.Fate{Kind: volumedir.Expired}
+
+// answering returns a server that gives each entry a fate, or no answer for the zero fate.
+func answering(fateOf func(volumedir.Entry) volumedir.Fate) func(context.Context, volumedir.Question) (volumedir.Answer, error) {
+	return func(_ context.Context, q volumedir.Question) (volumedir.Answer, error) {
+		answer := volumedir.Answer{Fates: map[string]volumedir.Fate{}}
+		for _, e := range q.Entries {
+			if fate := fateOf(e.Entry); fate.Kind != "" {
+				answer.Fates[e.ID] = fate
+			}
+		}
+		return answer, nil
+	}
+}
+
+var allowingAll = answering(func(volumedir.Entry) volumedir.Fate { return mayGo })
+
+func noServer(context.Context, volumedir.Question) (volumedir.Answer, error) {
+	return volumedir.Answer{}, io.EOF
+}
+
 // sweeperWith returns a Sweeper with the default settings, whose trash has the claims shop/NAME in this
 // order, and a function that lists the names that are left.
 func sweeperWith(t *testing.T, names ...string) (*Sweeper, func() []string) {
@@ -26,13 +49,12 @@ func sweeperWith(t *testing.T, names ...string) (*Sweeper, func() []string) {
 		must(t, volumedir.At(cfg.Paths().LocalStorage).Discard(t.Context(), dir, volumedir.Origin{}))
 	}
 	s := NewSweeper(cfg)
-	ask := s.CheckExpiry
-	s.CheckExpiry = func(ctx context.Context, e volumedir.Entry) error {
+	s.Ask = answering(func(e volumedir.Entry) volumedir.Fate {
 		if e.Reason == volumedir.ClaimDeleted {
-			return nil // as a server responds whose cluster was never restored
+			return mayGo
 		}
-		return ask(ctx, e)
-	}
+		return volumedir.Fate{}
+	})
 	s.short = func(string, int64) (bool, error) { return false, nil }
 	return s, func() (left []string) {
 		entries, err := s.trash.List()
@@ -80,5 +102,22 @@ func TestOldestEntriesMakeRoomWithEvent(t *testing.T) {
 	must(t, s.sweep(t.Context(), time.Now()))
 	if !slices.Equal(left(), []string{"newest"}) || len(events) != 2 || !strings.Contains(events[0], "shop/oldest") {
 		t.Errorf("%q are left, after the events %q", left(), events)
+	}
+}
+
+func TestOneQuestionCoversAllExpiredEntries(t *testing.T) {
+	t.Parallel()
+	s, left := sweeperWith(t, "a", "b", "c")
+	questions := 0
+	s.Ask = func(ctx context.Context, q volumedir.Question) (volumedir.Answer, error) {
+		questions++
+		return answering(func(volumedir.Entry) volumedir.Fate { return volumedir.Fate{Kind: volumedir.Keep} })(ctx, q)
+	}
+	now := time.Now()
+	for _, passed := range []time.Duration{0, week, week + time.Second} {
+		must(t, s.sweep(t.Context(), now.Add(passed)))
+	}
+	if questions != 1 || len(left()) != 3 {
+		t.Errorf("after %d questions, %q are left", questions, left())
 	}
 }

@@ -1,13 +1,10 @@
 package node
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
-
-	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 func TestEntryWithUnreadableDescriptionStaysUntilPurge(t *testing.T) {
@@ -28,7 +25,7 @@ func TestEntryWithUnreadableDescriptionStaysUntilPurge(t *testing.T) {
 			must(t, err)
 			id := entries[0].ID
 			must(t, damage(filepath.Join(s.trash.Dir(), id, "entry.json")))
-			s.CheckExpiry = func(context.Context, volumedir.Entry) error { return nil }
+			s.Ask = allowingAll
 			s.short = func(string, int64) (bool, error) { return true, nil }
 			for _, years := range []int{0, 1} {
 				must(t, s.sweep(t.Context(), time.Now().AddDate(years, 0, 0)))
@@ -50,7 +47,7 @@ func TestEntryThatBecomesUnreadableAfterItsListingMakesNoRoom(t *testing.T) {
 	entries, err := s.trash.List()
 	must(t, err, os.Truncate(filepath.Join(s.trash.Dir(), entries[0].ID, "entry.json"), 20))
 	s.short = func(string, int64) (bool, error) { return true, nil }
-	must(t, s.reclaim(t.Context(), entries[0], volumedir.Allowed, 0))
+	must(t, s.reclaim(t.Context(), entries[0], mayGo, 0))
 	if len(left()) != 1 {
 		t.Error("the entry was deleted")
 	}

@@ -124,13 +124,13 @@ func (m Machine) reclaimer() reclaimer {
 	return reclaimer{trash: volumedir.At(m.Paths.LocalStorage).Trash(), short: disk.Short, warn: m.warnOfPurge}
 }
 
-// reclaim deletes an entry if the answer allows that, unless the disk has need bytes beyond its reserve.
-func (r reclaimer) reclaim(ctx context.Context, e volumedir.Entry, answer volumedir.Answer, need int64) error {
+// reclaim deletes an entry if its fate allows that, unless the disk has need bytes beyond its reserve.
+func (r reclaimer) reclaim(ctx context.Context, e volumedir.Entry, fate volumedir.Fate, need int64) error {
 	short, err := r.short(r.trash.Dir(), need)
 	if err != nil || !short {
 		return err
 	}
-	deleted, err := r.trash.Expire(ctx, e.ID, answer, true)
+	deleted, err := r.trash.Expire(ctx, e, fate, true)
 	if !deleted {
 		return err
 	}

@@ -2,6 +2,7 @@ package volumedir
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -54,12 +55,12 @@ func ReleasedAt(pv *corev1.PersistentVolume) (time.Time, bool) {
 	return at.Add(time.Second), true
 }
 
-// Brief returns the shape with only its node, its origin and the result of Created. The rest can be large.
+// Brief returns the shape with only its node, and the annotations on which a fate depends. The rest can be large.
 func (s Shape) Brief() Shape {
 	brief := Shape{Node: s.Node}
 	brief.OfVolume.Annotations = maps.Clone(s.OfVolume.Annotations)
 	maps.DeleteFunc(brief.OfVolume.Annotations, func(key, _ string) bool {
-		return key != createdAnnotation && key != originAnnotation
+		return !slices.Contains([]string{createdAnnotation, originAnnotation, filledAnnotation, OwnersAnnotation}, key)
 	})
 	return brief
 }

@@ -2,41 +2,33 @@ package volumedir
 
 import (
 	"context"
-	"errors"
 	"time"
-
-	"github.com/kelp-project/kelp/pkg/volumes/internal/descent"
 )
 
-// ExpiryPath is where a node asks a server whether an entry of its trash may be deleted. It posts the
-// Entry, and gets an Expiry.
+// ExpiryPath is where a node asks a server about the entries of its trash, directly before it deletes any. It posts
+// a Question, and gets an Answer.
 const ExpiryPath = "/v1-kelp/volume-expiry"
 
-// Expiry is the response at ExpiryPath.
-type Expiry struct {
-	Allowed bool `json:"allowed"`
-	// Diverged is set if the reason for a refusal is ErrDiverged.
-	Diverged bool `json:"diverged,omitempty"`
-	// ClaimIsBack is set if that reason is ErrClaimIsBack.
-	ClaimIsBack bool `json:"claimIsBack,omitempty"`
-	// Recreated is set if that reason is ErrRecreated.
-	Recreated bool `json:"recreated,omitempty"`
-	// LastOfDeleted is set if that reason is ErrLastOfDeleted.
-	LastOfDeleted bool `json:"lastOfDeleted,omitempty"`
+// MaxAsked is how many entries one Question has at most.
+const MaxAsked = 1000
+
+// Question has the entries that a node would delete.
+type Question struct {
+	Entries []AgedEntry `json:"entries"`
+	// KeepSeconds is the setting volumes.keepDeleted of that node.
+	KeepSeconds int64 `json:"keepSeconds"`
 }
 
-// ErrLastOfDeleted reports an entry that has the newest data of a deleted claim, because the volume itself has not
-// reached the trash.
-var ErrLastOfDeleted = errors.New("the claim was deleted, and this copy has its newest data")
+// AgedEntry is an entry with the time for which kelp has run on its node since the deletion.
+type AgedEntry struct {
+	Entry
+	AgeSeconds int64 `json:"ageSeconds"`
+}
 
-// ErrRecreated reports the former data of a claim that was created again without it. Only a full disk deletes it.
-var ErrRecreated = errors.New("the claim was created again without this data")
-
-// ErrClaimIsBack reports data about which a restored cluster has yet to decide.
-var ErrClaimIsBack = errors.New("a restore has brought the claim back")
-
-// ErrDiverged reports an entry whose data was also on a node that has gone back to an older disk since.
-var ErrDiverged = errors.New("the copy can have writes that the volume lacks")
+// Answer has the fate of each entry of a Question, by its ID.
+type Answer struct {
+	Fates map[string]Fate `json:"fates"`
+}
 
 // KeepDiverged changes an entry, so that it stays with a warning until a person chooses or purges it.
 func (t Trash) KeepDiverged(e Entry) error {
@@ -61,32 +53,13 @@ func (t Trash) KeepAsDeleted(e Entry) error {
 	return t.describe(e)
 }
 
-// Answer is what a node has heard from the servers about an entry.
-type Answer int
-
-// The answers.
-const (
-	Unconfirmed Answer = iota // no server has allowed the deletion
-	Allowed
-	Needed // the claim has come back, and may need the entry
-)
-
-// MayExpire reports whether kelp may delete the entry by itself.
-func (e Entry) MayExpire(answer Answer, diskIsFull bool) bool {
-	c := e.Descent()
-	c.Confirmed = answer == Allowed && e.Expendable()
-	// A full disk may be the reason why no server responds, so these entries then need no answer.
-	yieldsToFullDisk := diskIsFull && answer != Needed && !e.MayBeLastCopy() && e.Expendable()
-	c.Released = e.Reason == DataReplaced || yieldsToFullDisk
-	return descent.MayDelete(c)
-}
-
-// Expire deletes the entry with an ID if its current description allows that, and reports whether it has done so.
-func (t Trash) Expire(ctx context.Context, id string, answer Answer, diskIsFull bool) (bool, error) {
-	if !t.read(id).MayExpire(answer, diskIsFull) {
+// Expire deletes an entry if its fate allows that, and reports whether it has done so. The fate does not apply to an
+// entry whose reason has changed since its listing.
+func (t Trash) Expire(ctx context.Context, e Entry, fate Fate, diskIsFull bool) (bool, error) {
+	if !fate.Allows(diskIsFull) || !e.Expendable() || t.read(e.ID).Reason != e.Reason {
 		return false, nil
 	}
-	err := t.Purge(ctx, id)
+	err := t.Purge(ctx, e.ID)
 	return err == nil, err
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // maxUnusedImages keeps a command short enough to read.
@@ -52,12 +53,12 @@ func unusedSnapshots(e evidence.Evidence) (list []finding.Finding) {
 
 func unusedTrash(e evidence.Evidence) (list []finding.Finding) {
 	for _, d := range e.Kept.Trash {
-		if d.IsUnreadable() {
+		if d.Fate.Why == volumedir.WhyUnreadable {
 			list = append(list, unreadableEntry(d.Node, d.ID))
 			continue
 		}
 		age := e.Now.Sub(d.Deleted)
-		if d.Expendable() || age < evidence.UnusedAfter {
+		if d.Fate.Why != volumedir.WhyDiverged || age < evidence.UnusedAfter {
 			continue
 		}
 		text := fmt.Sprintf("former data of PersistentVolumeClaim %s has been in the trash of node %s for %d days", d.Claim, d.Node, days(age))

@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -19,7 +20,7 @@ func TestOnlyWhatKelpKeepsForEverIsNamedAfterAMonth(t *testing.T) {
 	}
 	trash := func(id string, reason volumedir.Reason, days int) {
 		entry := volumedir.Entry{ID: id, Origin: volumedir.Origin{Reason: reason}, Deleted: e.Now.AddDate(0, 0, -days)}
-		e.Kept.Trash = append(e.Kept.Trash, volumes.Deleted{Entry: entry})
+		e.Kept.Trash = append(e.Kept.Trash, volumes.Deleted{Entry: entry, Fate: copies.FateWithoutServer(entry, 0, false)})
 	}
 	snapshot("old", "before-upgrade", 31)
 	if got := CheckUnused(e); len(got) > 0 {
@@ -47,7 +48,7 @@ func TestOnlyWhatKelpKeepsForEverIsNamedAfterAMonth(t *testing.T) {
 
 func TestUnreadableEntryOfTrashIsNamedAtOnce(t *testing.T) {
 	e := evidence.Evidence{Now: time.Now()}
-	e.Kept.Trash = []volumes.Deleted{{Entry: volumedir.Entry{ID: "damaged", Deleted: e.Now}, Node: "a"}}
+	e.Kept.Trash = []volumes.Deleted{{Entry: volumedir.Entry{ID: "damaged", Deleted: e.Now}, Node: "a", Fate: volumedir.Fate{Why: volumedir.WhyUnreadable}}}
 	got := CheckUnused(e)
 	if len(got) != 1 || !strings.HasSuffix(got[0].Next[0], "kelp volume purge --id damaged") {
 		t.Errorf("got %+v", got)

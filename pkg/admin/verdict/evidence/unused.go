@@ -42,13 +42,9 @@ func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept)
 	defer documents.Close()
 	var listing sync.WaitGroup
 	listing.Go(func() { k.UnusedImages, _ = imagestore.Unused(ctx, documents, cluster.Kube, now.Add(-UnusedAfter)) })
-	listing.Go(func() {
-		if found, err := cluster.FindCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout}); err == nil {
-			k.Recreated = found.Recreated()
-		}
-	})
-	trash, _ := cluster.ListTrash(ctx, time.Duration(cfg.Volumes.KeepDeleted))
+	judged, _ := cluster.JudgeCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout})
 	listing.Wait()
-	k.Trash = trash.Entries
+	k.Recreated = judged.Recreated()
+	k.Trash = judged.Trash().Entries
 	return k
 }

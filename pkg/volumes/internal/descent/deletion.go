@@ -6,7 +6,7 @@ const minLoss = 1 << 20
 // MayDelete reports whether kelp may delete a copy by itself: a person has released it, or another copy supersedes
 // it. The other copies must exist now. Age, count and lack of space only choose among the copies that pass.
 func MayDelete(c Copy, others ...Copy) bool {
-	if c.Released || c.Confirmed {
+	if c.Released {
 		return true
 	}
 	for _, other := range others {

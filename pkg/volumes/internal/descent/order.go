@@ -29,8 +29,6 @@ type Copy struct {
 	Damaged bool
 	// Released is set if a person has let the copy go.
 	Released bool
-	// Confirmed is set if another machine has just confirmed that a descendant exists.
-	Confirmed bool
 }
 
 // IsNewer reports whether copy a descends from copy b. If neither is newer, they have diverged.

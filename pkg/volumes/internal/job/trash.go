@@ -11,8 +11,9 @@ type Deleted struct {
 	volumedir.Entry
 	Node  string `json:"node"`
 	Bytes int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
-	// Expires is the earliest time at which the node deletes it, unless space is short.
-	Expires time.Time `json:"expires,omitzero"`
+	// Expires is the earliest time at which the node deletes it, unless space is short. A server derives it from Fate.
+	Expires time.Time      `json:"expires,omitzero"`
+	Fate    volumedir.Fate `json:"fate,omitzero"`
 	// Subvolume is the UUID of the data, if that is a subvolume of btrfs.
 	Subvolume string `json:"subvolume,omitempty"`
 	// Changed is the last change of a file that the node has seen. It is set only for data of a lost node.
