@@ -64,7 +64,7 @@ func checkUndelete(t *testing.T, s *scenario.Server) {
 	s.AwaitDiagnosis(t, scenario.Soon, "problem", "keep/disk was created again, and waits for its former data", undelete)
 	s.AwaitOutput(t, `text=$(kelp status) && echo "$text" | grep -q -F '`+undelete+`'`, "")
 	s.AwaitOutput(t, "kelp kubectl -n keep get pvc disk -o jsonpath={.status.phase}", "Pending")
-	s.MustShell(t, "kelp volume list --deleted keep/disk | grep never")
+	s.MustShell(t, "kelp volume list --deleted keep/disk | grep 'never .*a new claim waits for it'")
 
 	s.MustShell(t, undelete)
 	s.AwaitPod(t, "keep", "app=fifth", 2*scenario.PodUp)
@@ -88,6 +88,7 @@ func checkAcceptedClaimStartsEmpty(t *testing.T, s *scenario.Server) {
 	s.AwaitPod(t, "keep", "app=sixth", scenario.PodUp)
 	s.MustKubectl(t, "-n", "keep", "exec", "sixth", "--", "sh", "-c", "test ! -e /data/file")
 	s.AwaitOutput(t, "kelp volume list --deleted -n keep | grep -c ' in [67]d'", "1")
+	s.AwaitOutput(t, "kelp status | grep -c 'volume trash .* expires in '", "1")
 	s.AwaitOutput(t, "kelp status | sed -n /volume-recreated/p", "")
 }
 

@@ -22,6 +22,9 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 		t.Row("workloads", tallyLine(a.Workloads, "ready", "kelp doctor"))
 		t.Row("volumes", tallyLine(a.Claims, "bound", "kelp kubectl get pvc -A"))
 	}
+	if c.Trash.Entries > 0 {
+		t.Row("volume trash", c.Trash.line(now))
+	}
 	switch {
 	case c.Volumes.Unknown != "":
 		t.Row("volume backups", "could not be checked: "+c.Volumes.Unknown)

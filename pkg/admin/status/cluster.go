@@ -32,6 +32,7 @@ type Cluster struct {
 	Certificate Certificate `json:"certificate,omitzero"`
 	Snapshots   Snapshots   `json:"snapshot,omitzero"`
 	Volumes     Volumes     `json:"volumes,omitzero"`
+	Trash       Trash       `json:"trash,omitzero"`
 	Stored      Stored      `json:"stored,omitzero"`
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
 	Restart     Restart     `json:"restart,omitzero"` // the newest restart or reboot of nodes

@@ -31,6 +31,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	var (
 		drill   *Drill
 		stored  Stored
+		trash   Trash
 		planned updates.Summary
 		host    []finding.Finding
 		running sync.WaitGroup
@@ -43,6 +44,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	}
 	if server && noAPI == "" {
 		running.Go(func() { stored = getStored(limited, cfg) })
+		running.Go(func() { trash = getTrash(limited, cfg) })
 		running.Go(func() { planned = getUpdates(limited, cfg) })
 	}
 	e := judge.Collect(ctx, cfg, evidence.Scope{Timeout: timeout, NoAPI: noAPI})
@@ -57,6 +59,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	c.addUsage(ctx, cfg)
 	c.Drill = drill
 	c.Stored = stored
+	c.Trash = trash
 	c.Updates = planned
 	if own, found := e.Machines.Named(cfg.Node.Name); found && stored.Dir != "" {
 		c.Stored.Risk = own.Report.BackupRisk
