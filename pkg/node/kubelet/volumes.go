@@ -31,6 +31,7 @@ type volumeGuard func(*volume.Spec, *corev1.Pod) (ours bool, err error)
 // guardVolumes makes the plugins for host paths and local volumes reject what waits does not admit.
 func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, waits volumeWaits) error {
 	g := func(spec *volume.Spec, pod *corev1.Pod) (bool, error) { return waits.admit(ctx, spec, pod) }
+	acquire := func(spec *volume.Spec, pod *corev1.Pod) error { return waits.writers.acquire(ctx, spec, pod) }
 	for i, p := range plugins {
 		switch p.GetPluginName() {
 		case hostPathPluginName:
@@ -40,7 +41,7 @@ func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, waits volu
 			if !ok {
 				return fmt.Errorf("volume plugin %s has the unexpected type %T", localPluginName, p)
 			}
-			plugins[i] = guardedLocalVolumes{local, g}
+			plugins[i] = guardedLocalVolumes{local, g, acquire}
 		}
 	}
 	return nil
@@ -104,7 +105,8 @@ type localPlugin interface {
 
 type guardedLocalVolumes struct {
 	localPlugin
-	guard volumeGuard
+	guard   volumeGuard
+	acquire func(*volume.Spec, *corev1.Pod) error // never waits
 }
 
 // NewMounter returns an error if the volume is missing or held, unless the pod has it mounted already.
@@ -115,14 +117,17 @@ func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (vol
 	if err != nil {
 		return nil, cmp.Or(refusal, err)
 	}
-	if refusal != nil && !isMounted(mounter) {
+	predecessor, waits := errors.AsType[predecessorRuns](refusal)
+	if refusal != nil && !predecessor.mayMount && !isMounted(mounter) {
 		return nil, refusal
 	}
-	if !ours {
-		return mounter, nil
+	if ours {
+		mounter = volumeWithoutLease{sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}, p.guard, spec}
 	}
-	owned := sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}
-	return volumeWithoutLease{owned, p.guard, spec}, nil
+	if waits {
+		mounter = volumeUsedByPreviousPod{mounter, func() error { return p.acquire(spec, pod) }}
+	}
+	return mounter, nil
 }
 
 // NewBlockVolumeMapper returns an error while a predecessor of the pod can write to the device.

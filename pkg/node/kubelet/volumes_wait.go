@@ -69,25 +69,23 @@ func (w volumeWaits) admit(ctx context.Context, spec *volume.Spec, pod *corev1.P
 	}
 	try()
 	key := podVolume{pod.UID, dir}
-	// The kubelet neither mounts nor unmounts a local volume for other pods during a mount of it.
-	limit, mustYield := volumeWaitLimit, func() bool { return false }
+	limit := volumeWaitLimit
 	_, hasPredecessor := errors.AsType[predecessorRuns](err)
 	if hasPredecessor {
 		limit = predecessorWaitLimit
-		mustYield = func() bool {
-			return w.writers.isWantedByOther(spec, func(other types.UID) bool {
-				_, isRefused := w.refusals.Get(podVolume{other, dir})
-				return isRefused
-			})
-		}
 	}
+	// The kubelet neither mounts nor unmounts a local volume for other pods during a mount of it.
 	if w.repeats(key, err) && (hasPredecessor || !w.isMounted(spec)) {
 		_ = poll.Until(ctx, limit, func(context.Context) error { // err has the result
 			try()
-			if w.repeats(key, err) && !mustYield() {
-				return err
+			if !w.repeats(key, err) {
+				return nil
 			}
-			return nil
+			if waiting, ok := errors.AsType[predecessorRuns](err); ok && w.holdsUpOthers(spec) {
+				err = predecessorRuns{pod: waiting.pod, mayMount: true}
+				return nil
+			}
+			return err
 		})
 	}
 	if err == nil {
@@ -96,6 +94,15 @@ func (w volumeWaits) admit(ctx context.Context, spec *volume.Spec, pod *corev1.P
 		w.refusals.Add(key, err.Error())
 	}
 	return ours, err
+}
+
+// holdsUpOthers reports whether another pod needs a mount of a local volume, and has no reason to wait. All pods
+// share the kubelet's pause after a refused mount, and the refused pod usually gets the next attempt, too.
+func (w volumeWaits) holdsUpOthers(spec *volume.Spec) bool {
+	return spec.PersistentVolume.Spec.Local != nil && w.writers.isWantedByOther(spec, func(other types.UID) bool {
+		_, isRefused := w.refusals.Get(podVolume{other, directoryOf(spec)})
+		return isRefused
+	})
 }
 
 // repeats reports whether a pod that still exists has been told of a temporary refusal.
@@ -117,6 +124,21 @@ func (w volumeWaits) isMounted(spec *volume.Spec) bool {
 // localMountSuffix is the end of the path at which the kubelet mounts a local volume for a pod.
 func localMountSuffix(spec *volume.Spec) string {
 	return "/" + utilstrings.EscapeQualifiedName(localPluginName) + "/" + spec.Name()
+}
+
+// volumeUsedByPreviousPod is mounted for a pod whose predecessor could still write to it. The kubelet's error has
+// the name of this type.
+type volumeUsedByPreviousPod struct {
+	volume.Mounter
+	acquire func() error
+}
+
+// GetPath returns "" until the predecessor has ended. Then the kubelet does not create the container.
+func (m volumeUsedByPreviousPod) GetPath() string {
+	if m.acquire() != nil {
+		return ""
+	}
+	return m.Mounter.GetPath()
 }
 
 // volumeWithoutLease checks a mounted volume again for each container. The kubelet's error has the name

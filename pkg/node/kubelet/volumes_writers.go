@@ -47,7 +47,11 @@ type writers struct {
 }
 
 // predecessorRuns is the temporaryRefusal that names the pod to wait for.
-type predecessorRuns struct{ pod string }
+type predecessorRuns struct {
+	pod string
+	// mayMount is set if only the containers should wait, because the mount would hold up other pods.
+	mayMount bool
+}
 
 // Error implements error.
 func (e predecessorRuns) Error() string {
@@ -71,7 +75,7 @@ func (w *writers) acquire(ctx context.Context, spec *volume.Spec, pod *corev1.Po
 			return fmt.Errorf("find other pods that write to the volume: %w", err)
 		}
 		if predecessor != "" {
-			return predecessorRuns{predecessor}
+			return predecessorRuns{pod: predecessor}
 		}
 	}
 	w.mu.Lock()
@@ -114,8 +118,11 @@ func (w *writers) findPredecessor(ctx context.Context, spec *volume.Spec, pod *c
 		uid := types.UID(kubelettypes.GetPodUID(c.Labels))
 		byPod[uid] = append(byPod[uid], c)
 	}
-	if len(byPod[pod.UID]) > 0 {
-		return "", nil // it got the volume before the kubelet started
+	own := writingContainers(pod, spec.PersistentVolume)
+	for _, c := range byPod[pod.UID] {
+		if slices.Contains(own, c.GetMetadata().GetName()) {
+			return "", nil // it got the volume before the kubelet started
+		}
 	}
 	stays := map[types.UID]bool{pod.UID: true}
 	for _, other := range w.pods.GetPods() {

@@ -155,16 +155,17 @@ func TestPodWaitsOnlyForPredecessorThatCanWrite(t *testing.T) {
 		"only an init container of the new pod writes": {func(m *machine) {
 			m.next.Spec.InitContainers, m.next.Spec.Containers = m.next.Spec.Containers[:1], m.next.Spec.Containers[1:]
 		}, true},
-		"the new pod ran before a restart": {func(m *machine) { m.run("new", "db"); m.restartKubelet() }, false},
-		"ReadWriteMany":                    {withModes(corev1.ReadWriteMany), false},
-		"ReadWriteOncePod":                 {withModes(corev1.ReadWriteOncePod), true},
-		"both modes":                       {withModes(corev1.ReadWriteOnce, corev1.ReadWriteMany), true},
+		"the new pod ran before a restart":                        {func(m *machine) { m.run("new", "db"); m.restartKubelet() }, false},
+		"only a container of the new pod without the volume runs": {func(m *machine) { m.run("new", "proxy") }, true},
+		"ReadWriteMany":    {withModes(corev1.ReadWriteMany), false},
+		"ReadWriteOncePod": {withModes(corev1.ReadWriteOncePod), true},
+		"both modes":       {withModes(corev1.ReadWriteOnce, corev1.ReadWriteMany), true},
 	} {
 		m := newMachine(t)
 		c.change(m)
 		var want error
 		if c.waits {
-			want = predecessorRuns{"old"}
+			want = predecessorRuns{pod: "old"}
 		}
 		if err := m.writers.acquire(t.Context(), m.spec, m.next); err != want {
 			t.Errorf("%s: got %v, want %v", name, err, want)
@@ -207,7 +208,7 @@ func TestWaitForPredecessorEndsWithItAndYieldsToOtherPods(t *testing.T) {
 		reader := podOnClaim("reader")
 		reader.Spec.Volumes[0].PersistentVolumeClaim.ReadOnly = true
 		m.pods = append(m.pods, reader)
-		if second := attempt(m.next); len(second) == 0 || <-second == nil {
+		if second := attempt(m.next); len(second) == 0 || <-second != (predecessorRuns{pod: "old", mayMount: true}) {
 			t.Fatal("the wait keeps another pod from the volume")
 		}
 		if err := <-attempt(reader); err != nil {
