@@ -154,7 +154,7 @@ func TestPodWaitsForThePreviousWriter(t *testing.T) {
 	t.Log("a deletion, during which a pod that only reads starts")
 	old = w.current()
 	release = w.replace(t, "delete", "pod", old, "--wait=false")
-	s.AwaitOutputWithin(t, scenario.PodUp, "kelp status | tr -s ' \n' ' ' | grep -o 'waiting for pod "+old+"' | sort -u", "waiting for pod "+old)
+	s.AwaitOutputWithin(t, scenario.PodUp, "kelp status | tr -s ' \n' ' ' | grep -o 'waits for the previous pod' | sort -u", "waits for the previous pod")
 	s.MustKubectlInput(t, journalReader, "-n", w.namespace, "apply", "-f", "-")
 	s.AwaitPodNamed(t, w.namespace, "reader", scenario.VolumesBack)
 	release()

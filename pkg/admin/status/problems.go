@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/wording"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	workloadverdicts "github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -117,6 +118,11 @@ func (c Cluster) printProblems(t printable.Table) {
 		if v.Kind == verdict.KindCheck && len(v.Findings) > 0 && v.Findings[0].NeedsAttention() {
 			first, _, _ := strings.Cut(strings.TrimPrefix(v.Findings[0].Line(), ": "), "\n")
 			rows = append(rows, []string{string(v.Findings[0].Level), first})
+		}
+	}
+	for _, v := range c.Verdicts.Of(verdict.Workload) { // kelp itself holds these, so it says why
+		if len(v.Findings) > 0 && strings.HasSuffix(v.Findings[0].Cause, workloadverdicts.WaitsForWriter) {
+			rows = append(rows, []string{string(v.Findings[0].Level), v.Findings[0].Cause})
 		}
 	}
 	add(finding.Warning, func(n Node) []string { return n.Warnings })

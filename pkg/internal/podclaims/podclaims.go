@@ -13,6 +13,9 @@ import (
 // terminating yet when it was created. Commas separate them.
 const Predecessors = "kelp.io/predecessors"
 
+// StillWrites ends the event of a pod that waits for its predecessor. The kubelet's events have no field for that.
+const StillWrites = "because it can still write to the volume"
+
 // Replaces reports whether the annotation Predecessors of a pod names another pod.
 func Replaces(pod *corev1.Pod, other types.UID) bool {
 	return slices.Contains(strings.Split(pod.Annotations[Predecessors], ","), string(other))

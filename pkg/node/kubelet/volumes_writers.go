@@ -55,7 +55,7 @@ type predecessorRuns struct {
 
 // Error implements error.
 func (e predecessorRuns) Error() string {
-	return fmt.Sprintf("waiting for pod %s to stop, because it can still write to the volume", e.pod)
+	return fmt.Sprintf("waiting for pod %s to stop, %s", e.pod, podclaims.StillWrites)
 }
 
 // StopsContainers implements temporaryRefusal.

@@ -9,7 +9,11 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/internal/podclaims"
 )
+
+// WaitsForWriter is the symptom of a pod that a node keeps from the volume of its predecessor.
+const WaitsForWriter = "waits for the previous pod on its claim to stop"
 
 // symptoms says for each kind of problem of checkPod what the pod does.
 var symptoms = map[string]string{
@@ -84,6 +88,8 @@ func symptomOf(e evidence.Evidence, p *corev1.Pod) string {
 		return "cannot start, because " + f.Cause
 	case strings.HasPrefix(kind, unschedulableKind):
 		return "cannot be scheduled on any node"
+	case strings.HasSuffix(f.Cause, podclaims.StillWrites):
+		return WaitsForWriter
 	case kind == "crash loop" && slices.Contains(lastEnds(p), oomKilled):
 		return "keeps running out of memory"
 	case symptoms[kind] != "":
