@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 func nodeLostCommand() *cli.Command {
@@ -114,13 +115,13 @@ func (l lostCall) confirm(ctx context.Context, consequence string) error {
 }
 
 func (l lostCall) offerRestore(ctx context.Context) error {
-	r := volumes.RescueRequest{Lost: l.node.Name, Node: l.cli.String("node"), Prefer: l.prefer}
+	r := planning.RescueRequest{Lost: l.node.Name, Node: l.cli.String("node"), Prefer: l.prefer}
 	r.Waiting = progressTo(l.cli.App.ErrWriter)
-	plans, err := l.cluster.PlanRescue(ctx, r)
+	plans, err := planning.For(l.cluster).PlanRescue(ctx, r)
 	if err != nil {
 		return err
 	}
-	var restorable []volumes.Plan
+	var restorable []planning.Plan
 	var undecided error
 	for _, p := range plans {
 		switch {
@@ -153,7 +154,7 @@ func (l lostCall) offerRestore(ctx context.Context) error {
 }
 
 // printWaiting says what to do about a volume without a copy.
-func (l lostCall) printWaiting(p volumes.Plan) {
+func (l lostCall) printWaiting(p planning.Plan) {
 	namespace, claim, _ := strings.Cut(p.Claim, "/")
 	l.printf("Volume %s waits for the machine: %v.", p.Claim, p.Err)
 	l.printf("To continue with a new, empty claim, keep the data on the machine, and delete the old claim:")
@@ -167,7 +168,7 @@ func (l lostCall) mayRestore() bool {
 	return attended && !l.cli.Bool("no-restore")
 }
 
-func (l lostCall) restore(ctx context.Context, plans []volumes.Plan) error {
+func (l lostCall) restore(ctx context.Context, plans []planning.Plan) error {
 	if !l.mayRestore() {
 		return errDeclined
 	}
@@ -179,5 +180,5 @@ func (l lostCall) restore(ctx context.Context, plans []volumes.Plan) error {
 	if err := l.confirm(ctx, strings.TrimSpace(consequence+"\n"+describeLosses(plans, l.config))); err != nil {
 		return err
 	}
-	return l.printRestored(l.cluster.Rescue(ctx, plans, progressTo(l.cli.App.ErrWriter)))
+	return l.printRestored(planning.For(l.cluster).Rescue(ctx, plans, progressTo(l.cli.App.ErrWriter)))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 func volumeCommand() *cli.Command {
@@ -245,7 +246,7 @@ func withVolumes(least, most int, do func(context.Context, volumeCall) error) cl
 		if errors.Is(err, errDeclined) {
 			return errDeclined
 		}
-		if err != nil && ctx.Err() != nil && !errors.Is(err, volumes.ErrImportInterrupted) {
+		if err != nil && ctx.Err() != nil && !errors.Is(err, planning.ErrImportInterrupted) {
 			return hint.New("interrupted; the servers continue", "kelp volume list shows the progress")
 		}
 		return err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 )
 
 func acceptLoss(ctx context.Context, v volumeCall) error {
@@ -27,19 +28,19 @@ func acceptLoss(ctx context.Context, v volumeCall) error {
 		return err
 	}
 	if len(formers) > 0 {
-		if err := v.cluster.AcceptFormer(ctx, formers); err != nil {
+		if err := retention.For(v.cluster).AcceptFormer(ctx, formers); err != nil {
 			return err
 		}
 		v.printf("The former data of %s expires as usual.", claim)
 	}
 	if pending != nil {
-		if err := v.cluster.StartEmpty(ctx, pending); err != nil {
+		if err := retention.For(v.cluster).StartEmpty(ctx, pending); err != nil {
 			return err
 		}
 		v.printf("Claim %s starts with an empty volume.", claim)
 	}
-	err = v.cluster.AcceptLoss(ctx, claim)
-	if errors.Is(err, volumes.ErrNoLoss) && (len(formers) > 0 || pending != nil) {
+	err = retention.For(v.cluster).AcceptLoss(ctx, claim)
+	if errors.Is(err, retention.ErrNoLoss) && (len(formers) > 0 || pending != nil) {
 		return nil
 	}
 	if err != nil {

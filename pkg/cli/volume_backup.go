@@ -13,11 +13,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func backUpVolumes(ctx context.Context, v volumeCall) error {
 	r := volumes.BackupRequest{Standalone: true, StartOver: v.cli.Bool("start-over")}
-	all, err := v.cluster.List(ctx, v.config.Snapshots)
+	all, err := volumelist.For(v.cluster).List(ctx, v.config.Snapshots)
 	if err != nil {
 		return err
 	}
@@ -26,10 +27,10 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(all, func(s volumes.Status) bool { return s.Claim == claim }) {
+		if !slices.ContainsFunc(all, func(s volumelist.Status) bool { return s.Claim == claim }) {
 			return hint.Wrap(fmt.Errorf("claim %s has no local volume", claim), "kelp volume list shows the claims")
 		}
-		if err := volumes.CheckIncluded(all, claim); err != nil {
+		if err := volumelist.CheckIncluded(all, claim); err != nil {
 			return err
 		}
 		r.Claims = append(r.Claims, claim)

@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func scanVolumes(ctx context.Context, v volumeCall) error {
@@ -74,7 +75,7 @@ func (v volumeCall) location(ctx context.Context) (volumes.Location, error) {
 }
 
 // noteRecoveries says from which copies the volumes have come after the restore of a snapshot.
-func (v volumeCall) noteRecoveries(list []volumes.Status) {
+func (v volumeCall) noteRecoveries(list []volumelist.Status) {
 	for _, s := range list {
 		if len(s.Recovered) > 0 {
 			v.warn("note: " + s.Claim + " " + strings.Join(s.Recovered, "; "))

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/internal/hint"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 func restoreVolume(ctx context.Context, v volumeCall) error {
@@ -16,7 +16,7 @@ func restoreVolume(ctx context.Context, v volumeCall) error {
 	if err != nil {
 		return err
 	}
-	r := volumes.RestoreRequest{
+	r := planning.RestoreRequest{
 		Snapshot: v.cli.String("snapshot"), Node: v.cli.String("node"), To: v.cli.String("to"), Prefer: prefer, Questions: volumeQuestions(v.cli, v.config),
 	}
 	switch lost := v.cli.Bool("lost"); {
@@ -27,17 +27,17 @@ func restoreVolume(ctx context.Context, v volumeCall) error {
 	case v.cli.NArg() > 1:
 		return v.restoreTogether(ctx, r)
 	case lost:
-		return v.restoreLost(ctx, volumes.RescueRequest{Snapshot: r.Snapshot, Node: r.Node, Prefer: prefer, Questions: r.Questions})
+		return v.restoreLost(ctx, planning.RescueRequest{Snapshot: r.Snapshot, Node: r.Node, Prefer: prefer, Questions: r.Questions})
 	}
 	r.Claim, r.To, err = v.claimAndCopy()
 	if err != nil {
 		return err
 	}
-	return v.printRestored([]volumes.Result{v.cluster.Restore(ctx, r, progressTo(v.cli.App.ErrWriter))})
+	return v.printRestored([]planning.Result{planning.For(v.cluster).Restore(ctx, r, progressTo(v.cli.App.ErrWriter))})
 }
 
 // restoreAll restores the volumes of the namespace, with the flags in a request that has no claim.
-func (v volumeCall) restoreAll(ctx context.Context, r volumes.RestoreRequest) error {
+func (v volumeCall) restoreAll(ctx context.Context, r planning.RestoreRequest) error {
 	if v.cli.NArg() > 0 || v.cli.Bool("lost") || r.To != "" || r.Prefer == copies.PreferNewest {
 		return hint.New("--all takes no claim, and neither --lost, --to nor --prefer newest", "--namespace and --snapshot select the volumes and their backups")
 	}
@@ -45,8 +45,8 @@ func (v volumeCall) restoreAll(ctx context.Context, r volumes.RestoreRequest) er
 	if v.cli.IsSet("namespace") { // an empty variable in a script must not select other volumes
 		namespace = v.cli.String("namespace")
 	}
-	all := volumes.RestoreAllRequest{Namespace: namespace, Snapshot: r.Snapshot, Node: r.Node, Questions: r.Questions}
-	results, err := v.cluster.RestoreAll(ctx, all, progressTo(v.cli.App.ErrWriter))
+	all := planning.RestoreAllRequest{Namespace: namespace, Snapshot: r.Snapshot, Node: r.Node, Questions: r.Questions}
+	results, err := planning.For(v.cluster).RestoreAll(ctx, all, progressTo(v.cli.App.ErrWriter))
 	if err != nil {
 		return fmt.Errorf("restore the volumes of namespace %q: %w", namespace, err)
 	}
@@ -54,11 +54,11 @@ func (v volumeCall) restoreAll(ctx context.Context, r volumes.RestoreRequest) er
 }
 
 // restoreTogether restores the claims in the arguments, with the flags in a request that has no claim.
-func (v volumeCall) restoreTogether(ctx context.Context, r volumes.RestoreRequest) error {
+func (v volumeCall) restoreTogether(ctx context.Context, r planning.RestoreRequest) error {
 	if r.To != "" || r.Prefer == copies.PreferNewest {
 		return hint.New("a restore of several claims takes neither --to nor --prefer newest", "restore one claim at a time")
 	}
-	together := volumes.RestoreAllRequest{Snapshot: r.Snapshot, Node: r.Node, Questions: r.Questions}
+	together := planning.RestoreAllRequest{Snapshot: r.Snapshot, Node: r.Node, Questions: r.Questions}
 	for _, text := range v.cli.Args().Slice() {
 		claim, err := claimName(text, v.cli.String("namespace"))
 		if err != nil {
@@ -66,15 +66,15 @@ func (v volumeCall) restoreTogether(ctx context.Context, r volumes.RestoreReques
 		}
 		together.Claims = append(together.Claims, claim)
 	}
-	results, err := v.cluster.RestoreAll(ctx, together, progressTo(v.cli.App.ErrWriter))
+	results, err := planning.For(v.cluster).RestoreAll(ctx, together, progressTo(v.cli.App.ErrWriter))
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", strings.Join(together.Claims, ", "), err)
 	}
 	return v.printRestored(results)
 }
 
-func (v volumeCall) restoreLost(ctx context.Context, r volumes.RescueRequest) error {
-	results, err := v.cluster.RestoreLost(ctx, r, progressTo(v.cli.App.ErrWriter))
+func (v volumeCall) restoreLost(ctx context.Context, r planning.RescueRequest) error {
+	results, err := planning.For(v.cluster).RestoreLost(ctx, r, progressTo(v.cli.App.ErrWriter))
 	if err == nil && len(results) == 0 {
 		v.printf("No volume is on a node that has left the cluster. If a node is lost, run kelp node lost NAME.")
 	}
@@ -82,7 +82,7 @@ func (v volumeCall) restoreLost(ctx context.Context, r volumes.RescueRequest) er
 }
 
 // printRestored prints the restores that have succeeded, and returns the errors of the others.
-func (v volumeCall) printRestored(results []volumes.Result) (err error) {
+func (v volumeCall) printRestored(results []planning.Result) (err error) {
 	for _, result := range results {
 		if result.Err != nil {
 			err = errors.Join(err, fmt.Errorf("restore %s: %w", result.Claim, result.Err))
@@ -104,7 +104,7 @@ func (v volumeCall) claimAndCopy() (claim, to string, err error) {
 	return claim, to, err
 }
 
-func (v volumeCall) note(r volumes.Result) {
+func (v volumeCall) note(r planning.Result) {
 	if r.Note != "" {
 		v.warn("note: " + r.Note)
 	}
@@ -119,7 +119,7 @@ func moveVolume(ctx context.Context, v volumeCall) error {
 	if node == "" {
 		return errors.New("the name of the node is empty")
 	}
-	result := v.cluster.Move(ctx, claim, node, progressTo(v.cli.App.ErrWriter))
+	result := planning.For(v.cluster).Move(ctx, claim, node, progressTo(v.cli.App.ErrWriter))
 	if result.Err != nil {
 		return fmt.Errorf("move %s: %w", claim, result.Err)
 	}

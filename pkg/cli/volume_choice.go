@@ -9,8 +9,8 @@ import (
 	human "k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // preferFlag returns the flag that chooses between the newest copy and the kind that a command takes.
@@ -30,21 +30,21 @@ func preference(c *cli.Context, other copies.Preference) (copies.Preference, err
 }
 
 // volumeQuestions returns the questions of a command that recovers volumes. Without a terminal, it has none.
-func volumeQuestions(c *cli.Context, cfg config.Config) volumes.Questions {
+func volumeQuestions(c *cli.Context, cfg config.Config) planning.Questions {
 	if !asks(c) {
-		return volumes.Questions{Waiting: progressTo(c.App.ErrWriter)}
+		return planning.Questions{Waiting: progressTo(c.App.ErrWriter)}
 	}
-	return volumes.Questions{
+	return planning.Questions{
 		Waiting: progressTo(c.App.ErrWriter),
-		TakeNewest: func(plans []volumes.Plan) (bool, error) {
+		TakeNewest: func(plans []planning.Plan) (bool, error) {
 			return choose(c, describeNewer(plans, time.Now()), "Take the newer data?")
 		},
-		Confirm: func(plans []volumes.Plan) error { return confirm(c, describeLosses(plans, cfg)) },
+		Confirm: func(plans []planning.Plan) error { return confirm(c, describeLosses(plans, cfg)) },
 	}
 }
 
 // describeNewer shows both copies of each claim.
-func describeNewer(plans []volumes.Plan, now time.Time) string {
+func describeNewer(plans []planning.Plan, now time.Time) string {
 	var text strings.Builder
 	for _, p := range plans {
 		if p.Newer.IsUndatedAgainst(p.Taken) {
@@ -62,7 +62,7 @@ func describeNewer(plans []volumes.Plan, now time.Time) string {
 }
 
 // describeLosses says which data the plans replace or move, and which nodes they do without.
-func describeLosses(plans []volumes.Plan, cfg config.Config) string {
+func describeLosses(plans []planning.Plan, cfg config.Config) string {
 	kept := human.HumanDuration(time.Duration(cfg.Volumes.KeepDeleted))
 	fate := fmt.Sprintf("The current data stays in the trash for %s, unless the disk fills up.", kept)
 	if cfg.Volumes.KeepDeleted == 0 {
@@ -84,7 +84,7 @@ func describeLosses(plans []volumes.Plan, cfg config.Config) string {
 }
 
 // printRecovered prints which data a claim has got.
-func (v volumeCall) printRecovered(r volumes.Result) {
+func (v volumeCall) printRecovered(r planning.Result) {
 	switch {
 	case r.Unchanged:
 		v.printf("Claim %s already uses its newest data, on node %s. Nothing was changed.", r.Claim, r.Node)

@@ -7,19 +7,19 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
-var copyListing = listing[volumes.Copy]{
+var copyListing = listing[volumelist.Copy]{
 	columns: []string{"NAME", "KIND", "DATA FROM", "AGE", "SIZE", "NODE", "METHOD", "NOTE", "EXPIRES", "WHY"},
 	wide:    []string{"RESTIC ID", "REPOSITORY", "VOLUME", "ORIGIN"},
-	name:    func(c volumes.Copy) string { return cmp.Or(c.Set, c.Entry, c.Volume) },
+	name:    func(c volumelist.Copy) string { return cmp.Or(c.Set, c.Entry, c.Volume) },
 }
 
 // copyRow returns the cells of a copy. Current is the origin of the newest one.
-func copyRow(c volumes.Copy, current string) []string {
+func copyRow(c volumelist.Copy, current string) []string {
 	at := c.Time.UTC().Format(time.RFC3339)
 	age := ageAt(time.Now(), c.Time)
 	switch {
@@ -42,7 +42,7 @@ func copyRow(c volumes.Copy, current string) []string {
 }
 
 // copyNote returns what the user must know about one copy.
-func copyNote(c volumes.Copy, current string) string {
+func copyNote(c volumelist.Copy, current string) string {
 	var notes []string
 	add := func(applies bool, text string) {
 		if applies {
@@ -72,12 +72,12 @@ func listCopiesOfClaim(ctx context.Context, v volumeCall) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*(requestTimeout+measureTimeout))
 	defer cancel()
 	format := given(v.cli, "output")
-	var list []volumes.Copy
+	var list []volumelist.Copy
 	var unasked []error
 	if isTable(format) || v.cli.Bool("all") {
-		list, unasked, err = v.cluster.Copies(ctx, claim)
+		list, unasked, err = volumelist.For(v.cluster).Copies(ctx, claim)
 	} else {
-		list, err = v.cluster.Backups(ctx, claim)
+		list, err = volumelist.For(v.cluster).Backups(ctx, claim)
 	}
 	if err != nil {
 		return explainTimeout(err)
@@ -86,6 +86,6 @@ func listCopiesOfClaim(ctx context.Context, v volumeCall) error {
 		v.warn("warning: " + err.Error())
 	}
 	table := copyListing
-	table.row = func(c volumes.Copy) []string { return copyRow(c, list[0].Origin) }
+	table.row = func(c volumelist.Copy) []string { return copyRow(c, list[0].Origin) }
 	return table.print(v.cli.App.Writer, format, list)
 }

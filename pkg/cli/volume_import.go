@@ -7,8 +7,8 @@ import (
 	"os"
 
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 func importVolume(ctx context.Context, v volumeCall) error {
@@ -25,20 +25,20 @@ func importVolume(ctx context.Context, v volumeCall) error {
 	}
 	source, err := v.sourceIn(ctx, input)
 	if ctx.Err() != nil {
-		return volumes.ErrImportInterrupted
+		return planning.ErrImportInterrupted
 	} else if err != nil {
 		return fmt.Errorf("import %s: %w", claim, err)
 	}
-	r := volumes.ImportRequest{Claim: claim, Node: v.cli.String("node"), Replace: v.cli.Bool("replace"), Send: source.Send}
+	r := planning.ImportRequest{Claim: claim, Node: v.cli.String("node"), Replace: v.cli.Bool("replace"), Send: source.Send}
 	if !v.config.Components.DisableAgent {
 		r.Here = v.config.Node.Name
 	}
-	result := v.cluster.Import(ctx, r, progressTo(v.cli.App.ErrWriter))
+	result := planning.For(v.cluster).Import(ctx, r, progressTo(v.cli.App.ErrWriter))
 	if result.Err != nil {
 		return fmt.Errorf("import %s: %w", claim, result.Err)
 	}
 	v.printf("Imported and verified %s on node %s (files: %d, data: %s).", claim, result.Node, source.Files, printable.Size(source.Bytes))
-	v.note(volumes.Result{Note: source.Note()})
+	v.note(planning.Result{Note: source.Note()})
 	v.note(result)
 	return nil
 }

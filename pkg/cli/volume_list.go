@@ -16,15 +16,16 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // measureTimeout is how long nodes may take to measure their volumes.
 const measureTimeout = 10 * time.Second
 
-var volumeListing = listing[volumes.Status]{
+var volumeListing = listing[volumelist.Status]{
 	columns: []string{"CLAIM", "NODE", "USED", "REQUESTED", "LAST BACKUP", "METHOD", "STATE"},
 	wide:    []string{"VOLUME", "SNAPSHOT", "CHECKED", "DATA CHECKED"},
-	row: func(s volumes.Status) []string {
+	row: func(s volumelist.Status) []string {
 		used, age, last := "-", "never", volumes.Backup{}
 		if s.Used >= 0 {
 			used = printable.Quantity(s.Used)
@@ -34,10 +35,10 @@ var volumeListing = listing[volumes.Status]{
 		}
 		return []string{s.Claim, orDash(s.Node), used, printable.Quantity(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set), checkedAgo(s.Checked), checkedAgo(s.DataChecked)}
 	},
-	name: func(s volumes.Status) string { return s.Claim },
+	name: func(s volumelist.Status) string { return s.Claim },
 }
 
-func volumeState(s volumes.Status) string {
+func volumeState(s volumelist.Status) string {
 	var notes []string
 	add := func(applies bool, text string) {
 		if applies {
@@ -82,24 +83,24 @@ func listVolumes(ctx context.Context, v volumeCall) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout+measureTimeout)
 	defer cancel()
 	format := given(v.cli, "output")
-	list, err := v.cluster.List(ctx, v.config.Snapshots)
+	list, err := volumelist.For(v.cluster).List(ctx, v.config.Snapshots)
 	if err != nil {
 		return explainTimeout(err)
 	}
 	if format != "name" { // scripts pass these names to commands that need a claim
-		if list, err = v.cluster.WithDeleted(ctx, list); err != nil {
+		if list, err = volumelist.For(v.cluster).WithDeleted(ctx, list); err != nil {
 			return explainTimeout(err)
 		}
 	}
 	if namespace := v.cli.String("namespace"); namespace != "" {
-		list = slices.DeleteFunc(list, func(s volumes.Status) bool { return !strings.HasPrefix(s.Claim, namespace+"/") })
+		list = slices.DeleteFunc(list, func(s volumelist.Status) bool { return !strings.HasPrefix(s.Claim, namespace+"/") })
 	}
 	if format != "name" {
 		limited, cancel := context.WithTimeout(ctx, measureTimeout)
 		defer cancel()
-		v.cluster.Measure(limited, list)
+		volumelist.For(v.cluster).Measure(limited, list)
 	} else { // scripts pass the names to kelp volume backup
-		list = slices.DeleteFunc(list, func(s volumes.Status) bool { return s.Omitted != "" })
+		list = slices.DeleteFunc(list, func(s volumelist.Status) bool { return s.Omitted != "" })
 	}
 	if format != "name" && format != "json" {
 		defer v.noteRecoveries(list)
@@ -125,7 +126,7 @@ func volumeCredentials(ctx context.Context, v volumeCall) error {
 	if err != nil {
 		return err
 	}
-	c, password, err := v.cluster.Credentials(ctx, claim, v.cli.String("snapshot"))
+	c, password, err := volumelist.For(v.cluster).Credentials(ctx, claim, v.cli.String("snapshot"))
 	if err != nil {
 		return fmt.Errorf("claim %s: %w", claim, err)
 	}

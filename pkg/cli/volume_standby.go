@@ -11,10 +11,10 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/standby/primary"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func resumeVolume(c *cli.Context, cfg config.Config) error {
@@ -40,21 +40,21 @@ func resumeVolume(c *cli.Context, cfg config.Config) error {
 }
 
 // withStandbys adds columns before the state if a claim asks for a standby copy.
-func withStandbys(table listing[volumes.Status], list []volumes.Status) listing[volumes.Status] {
-	if !slices.ContainsFunc(list, func(s volumes.Status) bool { return s.Standby != nil }) {
+func withStandbys(table listing[volumelist.Status], list []volumelist.Status) listing[volumelist.Status] {
+	if !slices.ContainsFunc(list, func(s volumelist.Status) bool { return s.Standby != nil }) {
 		return table
 	}
 	at := len(table.columns) - 1
 	plain := table.row
 	table.columns = slices.Insert(slices.Clone(table.columns), at, "STANDBY", "LAG", "FAILOVER")
-	table.row = func(s volumes.Status) []string {
+	table.row = func(s volumelist.Status) []string {
 		return slices.Insert(plain(s), at, standbyCells(s.Standby, time.Now())...)
 	}
 	return table
 }
 
 // standbyCells returns the node, the lag, and who would promote the copy now.
-func standbyCells(s *volumes.StandbyStatus, now time.Time) []string {
+func standbyCells(s *volumelist.StandbyStatus, now time.Time) []string {
 	switch {
 	case s == nil:
 		return []string{"-", "-", "-"}
@@ -71,7 +71,7 @@ func standbyCells(s *volumes.StandbyStatus, now time.Time) []string {
 }
 
 // standbyNote returns why the standby copy of a claim is not known to be ok, or "".
-func standbyNote(s *volumes.StandbyStatus) string {
+func standbyNote(s *volumelist.StandbyStatus) string {
 	if s == nil {
 		return ""
 	}
@@ -82,7 +82,7 @@ func standbyNote(s *volumes.StandbyStatus) string {
 	return strings.TrimPrefix(note, "; ")
 }
 
-func standbyFault(s *volumes.StandbyStatus) string {
+func standbyFault(s *volumelist.StandbyStatus) string {
 	switch {
 	case s.Problem != "":
 		return s.Problem

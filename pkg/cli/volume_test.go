@@ -3,12 +3,12 @@ package cli
 import (
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func init() {
-	jsonOutputs["kelp volume list"] = []volumes.Status{}
-	jsonOutputs["kelp volume list CLAIM"] = []volumes.Copy{}
+	jsonOutputs["kelp volume list"] = []volumelist.Status{}
+	jsonOutputs["kelp volume list CLAIM"] = []volumelist.Copy{}
 	jsonOutputs["kelp volume credentials"] = resticAccess{}
 }
 

@@ -15,6 +15,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -49,7 +51,7 @@ func fateTime(fate volumedir.Fate) string {
 }
 
 // trash returns what the nodes have in their trash of the claim, namespace and ID that the user named.
-func (v volumeCall) trash(ctx context.Context) (volumes.Trash, error) {
+func (v volumeCall) trash(ctx context.Context) (retention.Trash, error) {
 	wanted := func(volumes.Deleted) bool { return true }
 	if namespace := v.cli.String("namespace"); namespace != "" {
 		wanted = func(d volumes.Deleted) bool { return strings.HasPrefix(d.Claim, namespace+"/") }
@@ -57,11 +59,11 @@ func (v volumeCall) trash(ctx context.Context) (volumes.Trash, error) {
 	if v.cli.NArg() > 0 {
 		claim, err := v.claim()
 		if err != nil {
-			return volumes.Trash{}, err
+			return retention.Trash{}, err
 		}
 		wanted = func(d volumes.Deleted) bool { return d.Claim == claim }
 	}
-	trash, err := v.cluster.ListTrash(ctx)
+	trash, err := retention.For(v.cluster).ListTrash(ctx)
 	trash.Entries = slices.DeleteFunc(trash.Entries, func(d volumes.Deleted) bool {
 		otherID := v.cli.IsSet("id") && d.ID != v.cli.String("id")
 		return otherID || !wanted(d)
@@ -89,8 +91,8 @@ func undeleteVolume(ctx context.Context, v volumeCall) error {
 	if err != nil {
 		return err
 	}
-	r := volumes.UndeleteRequest{Claim: claim, To: to, ID: v.cli.String("id"), Prefer: prefer, Questions: volumeQuestions(v.cli, v.config)}
-	result := v.cluster.Undelete(ctx, r, progressTo(v.cli.App.ErrWriter))
+	r := planning.UndeleteRequest{Claim: claim, To: to, ID: v.cli.String("id"), Prefer: prefer, Questions: volumeQuestions(v.cli, v.config)}
+	result := planning.For(v.cluster).Undelete(ctx, r, progressTo(v.cli.App.ErrWriter))
 	if result.Err != nil {
 		return fmt.Errorf("undelete %s: %w", claim, result.Err)
 	}
@@ -131,7 +133,7 @@ func purgeVolumes(ctx context.Context, v volumeCall) error {
 	if err := confirm(v.cli, table.String()+question); err != nil {
 		return err
 	}
-	if err := v.cluster.Purge(ctx, trash.Entries); err != nil {
+	if err := retention.For(v.cluster).Purge(ctx, trash.Entries); err != nil {
 		return errors.Join(err, unknown)
 	}
 	for _, d := range trash.Entries {
@@ -151,7 +153,7 @@ func checkMayPurge(c *cli.Context) error {
 
 // spareLastCopies removes the entries that do not expire from what a purge deletes, unless the user has named their
 // claim or their ID. It reports whether there are any.
-func (v volumeCall) spareLastCopies(trash *volumes.Trash) (spared bool) {
+func (v volumeCall) spareLastCopies(trash *retention.Trash) (spared bool) {
 	if v.cli.NArg() > 0 || v.cli.IsSet("id") {
 		return false
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // warnOfSnapshot names the volumes that a new snapshot may not bring back.
@@ -23,7 +24,7 @@ func warnOfSnapshot(c *cli.Context, cfg config.Config, e store.Entry) {
 // warnOfBackups names the backups in some sets, or in all, that are not consistent.
 func warnOfBackups(c *cli.Context, cfg config.Config, sets ...string) {
 	warnOfVolumes(c, cfg, func(ctx context.Context, cluster *volumes.Cluster) ([]string, error) {
-		return cluster.Caveats(ctx, sets...)
+		return volumelist.For(cluster).Caveats(ctx, sets...)
 	})
 }
 
@@ -37,7 +38,7 @@ func warnOfHidden(c *cli.Context, cfg config.Config, claims ...string) {
 // warnOfOmissions names the claims of a namespace, or of all, that kelp does not back up.
 func warnOfOmissions(c *cli.Context, cfg config.Config, namespace string) int {
 	return warnOfVolumes(c, cfg, func(ctx context.Context, cluster *volumes.Cluster) ([]string, error) {
-		return cluster.Omissions(ctx, namespace)
+		return volumelist.For(cluster).Omissions(ctx, namespace)
 	})
 }
 

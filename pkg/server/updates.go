@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/upgrade/updates"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/relocation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 var updateSettings = []string{"updates.url", "updates.publicKeyFile", "updates.install", "updates.reboot", "updates.window", "updates.delay"}
@@ -25,7 +26,7 @@ func newUpgradeController(s *subsystems) *cluster.Controller {
 			if err != nil {
 				return nil, err
 			}
-			return c.AutoClaims(ctx, node)
+			return volumelist.For(c).AutoClaims(ctx, node)
 		},
 		VolumeWork: func(ctx context.Context) (string, error) { return volumes.NewClient(s.documents).Running(ctx) },
 		Relocation: &relocation.Checker{},

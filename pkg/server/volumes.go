@@ -19,9 +19,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/leader"
 	volumenode "github.com/kelp-project/kelp/pkg/volumes/node"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/standby/replica"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // volumeBackups are the parts of a server that back up, restore and move volumes.
@@ -31,7 +33,7 @@ type volumeBackups struct {
 	worker   *volumenode.Worker
 	trash    *volumenode.Sweeper
 	endpoint *repository.Endpoint
-	known    *volumes.Memory
+	known    *retention.Memory
 }
 
 func newVolumeBackups(s *subsystems) volumeBackups {
@@ -43,7 +45,7 @@ func newVolumeBackups(s *subsystems) volumeBackups {
 	return volumeBackups{
 		stores: stores, catalogs: catalogs, worker: volumenode.NewWorker(volumenode.MachineOf(s.config), stores), trash: volumenode.NewSweeper(s.config),
 		endpoint: &repository.Endpoint{Documents: s.documents, Stores: stores, Identify: s.join.NodeFromCertificate},
-		known:    new(volumes.Memory),
+		known:    new(retention.Memory),
 	}
 }
 
@@ -63,7 +65,7 @@ func (s *subsystems) admitClaim(ctx context.Context, claim *corev1.PersistentVol
 	if err != nil {
 		return err
 	}
-	return cluster.Admit(ctx, claim, s.volumes.known)
+	return retention.For(cluster).Admit(ctx, claim, s.volumes.known)
 }
 
 // jobs returns the endpoint at which the leader reaches the workers of all machines.
@@ -78,7 +80,7 @@ func standbyEndpoint(s *subsystems) replica.Endpoint {
 
 // expiryEndpoint returns the pattern and the handler with which nodes ask before they empty their trash.
 func expiryEndpoint(s *subsystems) (string, http.Handler) {
-	return "POST " + volumedir.ExpiryPath, volumes.ExpiryEndpoint{Connect: s.connectVolumes, Identify: s.join.NodeFromCertificate, Paths: s.config.Paths()}
+	return "POST " + volumedir.ExpiryPath, retention.ExpiryEndpoint{Connect: s.connectVolumes, Identify: s.join.NodeFromCertificate, Paths: s.config.Paths()}
 }
 
 func volumeJobs(s *subsystems) []supervisor.Component {
@@ -130,7 +132,7 @@ func volumeMetrics(s *subsystems) func() []metrics.Volume {
 		if err != nil {
 			return nil, err
 		}
-		found, err := cluster.ListIfUsed(ctx, s.snapshots.Settings())
+		found, err := volumelist.For(cluster).ListIfUsed(ctx, s.snapshots.Settings())
 		for _, v := range found {
 			m := metrics.Volume{Overdue: v.Unprotected != "", NotConsistent: v.FreezeFailed(), Omitted: v.Omitted != "" && !v.Excluded, Used: v.Used, Requested: v.Requested}
 			if m.Namespace, m.Claim, _ = strings.Cut(v.Claim, "/"); v.Last != nil {

@@ -28,7 +28,7 @@ func (c *Cluster) HiddenParts(ctx context.Context, claims ...string) (sentences 
 		}
 	}
 	answers := fanout.Ask(ctx, slices.Sorted(maps.Keys(byNode)), hiddenTimeout, func(ctx context.Context, node string) (job.Report, error) {
-		return c.askOnce(ctx, node, job.Job{Kind: job.FindHidden})
+		return c.AskOnce(ctx, node, job.Job{Kind: job.FindHidden})
 	})
 	for _, a := range answers {
 		if a.Err != nil {

@@ -52,7 +52,7 @@ func (c *Cluster) FindMissing(ctx context.Context, wanted func(repository.Record
 		}
 		return c.serverWithAllBackups(ctx, r, own)
 	}
-	for _, a := range fanout.Ask(ctx, missing, askTimeout, find) {
+	for _, a := range fanout.Ask(ctx, missing, AskTimeout, find) {
 		if a.Err != nil || a.Value == "" {
 			continue // A restore could not read it now either.
 		}
@@ -103,7 +103,7 @@ func (c *Cluster) serverWithAllBackups(ctx context.Context, r repository.Record,
 	var failed error
 	for _, server := range servers {
 		at := job.Target{Repository: r.Name, Location: Location{Server: server, Path: r.Location.Path}}
-		found, err := c.askOnce(ctx, server, job.Job{Kind: job.List, Targets: []job.Target{at}})
+		found, err := c.AskOnce(ctx, server, job.Job{Kind: job.List, Targets: []job.Target{at}})
 		if err != nil {
 			failed = errors.Join(failed, err)
 			continue
@@ -139,21 +139,4 @@ func (c *Cluster) CheckDoubted(ctx context.Context, choice copies.Choice, since 
 		}
 	}
 	return nil, nil
-}
-
-// afterChecks returns a planner that passes over no backup for damage that only an earlier check has found.
-func (c *Cluster) afterChecks(ctx context.Context, show progress.Func, plan planner) planner {
-	started := time.Now()
-	return func(prefer copies.Preference) ([]Plan, error) {
-		plans, err := plan(prefer)
-		if err != nil || !slices.ContainsFunc(plans, func(p Plan) bool { return len(p.Doubted) > 0 }) {
-			return plans, err
-		}
-		for _, p := range plans {
-			if _, err := c.CheckDoubted(ctx, p.Choice, started, show); err != nil {
-				return nil, err
-			}
-		}
-		return plan(prefer)
-	}
 }

@@ -26,7 +26,7 @@ func (c *Cluster) Cancel(ctx context.Context, claim string, show progress.Func) 
 		if err := c.Operations.Update(ctx, &op, func(o *operation.Operation) { o.Cancel = true }); err != nil {
 			return err
 		}
-		switch op, err = c.wait(ctx, op, show); {
+		switch op, err = c.Wait(ctx, op, show); {
 		case op.Active():
 			return err
 		case op.Error == "":
@@ -35,7 +35,7 @@ func (c *Cluster) Cancel(ctx context.Context, claim string, show progress.Func) 
 		_, err := c.showCleanups(ctx, claim, show)
 		return err
 	}
-	v, err := c.volumeOf(ctx, claim)
+	v, err := c.VolumeOf(ctx, claim)
 	if err != nil {
 		return err
 	}

@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	// acceptTimeout is how long a request waits for a leader.
-	acceptTimeout = time.Minute
-	// readTimeout limits a read of an operation. It is repeated, because kelp may be restarting.
-	readTimeout = 5 * time.Second
+	// AcceptTimeout is how long a request waits for a leader.
+	AcceptTimeout = time.Minute
+	// ReadTimeout limits a read of an operation. It is repeated, because kelp may be restarting.
+	ReadTimeout = 5 * time.Second
 )
 
 // ErrExists is returned by Backup if another backup has the name.
@@ -93,20 +93,20 @@ func (c *Client) Verify(ctx context.Context, sets []string, allData bool, show p
 }
 
 func (c *Client) perform(ctx context.Context, op operation.Operation, show progress.Func) (operation.Operation, error) {
-	limited, cancel := context.WithTimeout(ctx, acceptTimeout)
+	limited, cancel := context.WithTimeout(ctx, AcceptTimeout)
 	defer cancel()
 	if err := c.Operations.Submit(limited, op); err != nil {
 		return op, err
 	}
-	return c.wait(ctx, op, show)
+	return c.Wait(ctx, op, show)
 }
 
-// wait returns an operation when it has finished, with its error.
-func (c *Client) wait(ctx context.Context, op operation.Operation, show progress.Func) (operation.Operation, error) {
+// Wait returns an operation when it has finished, with its error.
+func (c *Client) Wait(ctx context.Context, op operation.Operation, show progress.Func) (operation.Operation, error) {
 	shown, started := "", time.Now()
 	var failed error
 	if err := poll.Forever(ctx, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, readTimeout)
+		ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 		defer cancel()
 		now, err := c.Operations.Get(ctx, op.Name)
 		now = now.OrPrevious(op.ID)
@@ -116,7 +116,7 @@ func (c *Client) wait(ctx context.Context, op operation.Operation, show progress
 		case now.ID != op.ID:
 			failed = operation.ErrReplaced
 			return nil
-		case !now.Accepted && time.Since(started) > acceptTimeout:
+		case !now.Accepted && time.Since(started) > AcceptTimeout:
 			failed = errNoLeader
 			return c.Operations.Update(ctx, &op, func(o *operation.Operation) { o.Cancel = true })
 		case !now.Active():

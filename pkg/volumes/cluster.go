@@ -17,11 +17,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -36,9 +38,9 @@ type Cluster struct {
 	Jobs job.Caller
 	// KeepDeleted returns the setting volumes.keepDeleted. If it is nil, the default applies.
 	KeepDeleted func() time.Duration
-	// epoch is that of this server. Only Open and InEpoch set it, for those who show whether claims fail over, or
+	// ServerEpoch is that of this server. Only Open and InEpoch set it, for those who show whether claims fail over, or
 	// judge the trash.
-	epoch *fencing.Epoch
+	ServerEpoch *fencing.Epoch
 }
 
 // Connect returns the Cluster of a server. The kubeconfig is that of kelp itself.
@@ -70,14 +72,14 @@ func Open(cfg config.Config) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.epoch = &epoch
+	c.ServerEpoch = &epoch
 	c.KeepDeleted = func() time.Duration { return time.Duration(cfg.Volumes.KeepDeleted) }
 	return c, nil
 }
 
 // InEpoch returns the cluster as a server with an epoch sees it.
 func (c Cluster) InEpoch(epoch fencing.Epoch) *Cluster {
-	c.epoch = &epoch
+	c.ServerEpoch = &epoch
 	return &c
 }
 
@@ -137,22 +139,22 @@ func (v Volume) Identity() copies.Identity {
 }
 
 // MayHaveStandby reports whether the provisioner has created the volume for a claim that outlasts its pods.
-func (v Volume) MayHaveStandby() bool { return isLocal(v.PV) && !v.Ephemeral() }
+func (v Volume) MayHaveStandby() bool { return IsLocal(v.PV) && !v.Ephemeral() }
 
-// isLocal reports whether the provisioner has created a PersistentVolume.
-func isLocal(pv *corev1.PersistentVolume) bool {
+// IsLocal reports whether the provisioner has created a PersistentVolume.
+func IsLocal(pv *corev1.PersistentVolume) bool {
 	dir := filepath.Base(volumedir.PathOf(pv))
 	return volumedir.NodeOf(pv) != "" && pv.Spec.ClaimRef != nil && volumedir.ValidName(dir) && strings.HasPrefix(dir, pv.Name+"_")
 }
 
 // Volumes returns the volumes that kelp can back up, sorted by claim.
 func (c *Cluster) Volumes(ctx context.Context) ([]Volume, error) {
-	all, err := c.bound(ctx)
-	return slices.DeleteFunc(all, func(v Volume) bool { return v.omitted() != "" }), err
+	all, err := c.Bound(ctx)
+	return slices.DeleteFunc(all, func(v Volume) bool { return v.Omitted() != "" }), err
 }
 
-// bound returns the volumes of all types that have a claim, sorted by claim.
-func (c *Cluster) bound(ctx context.Context) ([]Volume, error) {
+// Bound returns the volumes of all types that have a claim, sorted by claim.
+func (c *Cluster) Bound(ctx context.Context) ([]Volume, error) {
 	pvs, claims, err := c.listObjects(ctx)
 	return boundOf(pvs, claims), err
 }
@@ -184,8 +186,8 @@ func boundOf(pvs []corev1.PersistentVolume, claims []corev1.PersistentVolumeClai
 	return list
 }
 
-// volumeOf returns the volume of a claim.
-func (c *Cluster) volumeOf(ctx context.Context, claim string) (Volume, error) {
+// VolumeOf returns the volume of a claim.
+func (c *Cluster) VolumeOf(ctx context.Context, claim string) (Volume, error) {
 	all, err := c.Volumes(ctx)
 	i := slices.IndexFunc(all, func(v Volume) bool { return v.Name() == claim })
 	if i < 0 {
@@ -209,10 +211,23 @@ func (c *Cluster) Gone(ctx context.Context, name string) (bool, error) {
 	return false, err
 }
 
-const excludeAnnotation = "backup.kelp.io/exclude"
+// ExcludeAnnotation leaves a claim out of backups.
+const ExcludeAnnotation = "backup.kelp.io/exclude"
 
 // excluded reports whether a claim is left out of backups. An invalid value excludes nothing.
 func excluded(claim *corev1.PersistentVolumeClaim) bool {
-	yes, _ := strconv.ParseBool(claim.Annotations[excludeAnnotation])
+	yes, _ := strconv.ParseBool(claim.Annotations[ExcludeAnnotation])
 	return yes
+}
+
+// GoneOrLost reports whether a machine has left the cluster, or was declared lost and has not returned.
+func (c *Cluster) GoneOrLost(ctx context.Context, name string) (bool, error) {
+	if gone, err := c.Gone(ctx, name); gone || err != nil {
+		return gone, err
+	}
+	node, err := c.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return false, nil
+	}
+	return err == nil && machines.IsLost(node) && !nodefacts.Ready(node), err
 }

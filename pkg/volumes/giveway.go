@@ -24,7 +24,7 @@ func (c *Client) GiveWay(ctx context.Context, claim, dead string) (operation.Ope
 		if err != nil || !op.Needs(dead) {
 			return err
 		}
-		if err := c.markDead(ctx, op, dead); err != nil {
+		if err := c.MarkDead(ctx, op, dead); err != nil {
 			return err
 		}
 		return fmt.Errorf("the %s of claim %s has not ended: %s", op.Kind, claim, op.Progress)
@@ -32,8 +32,8 @@ func (c *Client) GiveWay(ctx context.Context, claim, dead string) (operation.Ope
 	return op, err
 }
 
-// markDead tells the leader that a transfer must do without a node.
-func (c *Client) markDead(ctx context.Context, op operation.Operation, node string) error {
+// MarkDead tells the leader that a transfer must do without a node.
+func (c *Client) MarkDead(ctx context.Context, op operation.Operation, node string) error {
 	err := c.Operations.Update(ctx, &op, func(o *operation.Operation) {
 		if !slices.Contains(o.Dead, node) {
 			o.Dead = append(o.Dead, node)
@@ -43,38 +43,4 @@ func (c *Client) markDead(ctx context.Context, op operation.Operation, node stri
 		return nil
 	}
 	return err
-}
-
-// giveWayToRescue ends the transfers that need a node which is lost or has left the cluster. It must precede
-// the search for copies, because these transfers still change where the data is. A recovery that waits is
-// left to the transfer that replaces it.
-func (c *Cluster) giveWayToRescue(ctx context.Context) error {
-	all, err := c.Operations.List(ctx)
-	if err != nil {
-		return err
-	}
-	ending := map[string]string{} // a dead node, by claim
-	for _, op := range all {
-		t := op.Transfer
-		if t == nil || (t.Recovery && t.Reversible()) {
-			continue
-		}
-		for _, node := range []string{t.Source, t.Target} {
-			if !op.Needs(node) {
-				continue
-			}
-			lost, err := c.GoneOrLost(ctx, node)
-			if err == nil && lost {
-				ending[t.Claim] = node
-				err = c.markDead(ctx, op, node)
-			}
-			if err != nil {
-				return err
-			}
-		}
-	}
-	for claim, node := range ending {
-		_, _ = c.GiveWay(ctx, claim, node) // the plan of that claim reports it, and the others go on
-	}
-	return ctx.Err()
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/floating"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func TestUnheldAddressAndLostVolumeHaveAlerts(t *testing.T) {
@@ -16,7 +16,7 @@ func TestUnheldAddressAndLostVolumeHaveAlerts(t *testing.T) {
 	var address floating.Status
 	address.Address = netip.MustParseAddr("192.0.2.100")
 	broken := evidence.Evidence{Floating: []floating.Status{address}}
-	broken.Volumes.List = []volumes.Status{{Claim: "shop/db", Node: "gone", Lost: true}}
+	broken.Volumes.List = []volumelist.Status{{Claim: "shop/db", Node: "gone", Lost: true}}
 	s := newStory(t, config.AlertText)
 	for _, e := range []evidence.Evidence{broken, broken, {}, {}} {
 		s.minute(observed(e))
@@ -34,7 +34,7 @@ func TestAlertOfLostVolumeStaysDuringItsRestore(t *testing.T) {
 	s := newStory(t, config.AlertText)
 	for _, operation := range []string{"", "", "restore", "restore", "restore"} {
 		var e evidence.Evidence
-		e.Volumes.List = []volumes.Status{{Claim: "shop/db", Node: "gone", Lost: true, Operation: operation}}
+		e.Volumes.List = []volumelist.Status{{Claim: "shop/db", Node: "gone", Lost: true, Operation: operation}}
 		s.minute(observed(e))
 	}
 	if got := strings.Join(s.messages(), ""); !strings.Contains(got, "volume-lost") || strings.Contains(got, "RESOLVED") {

@@ -9,11 +9,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 	t.Parallel()
-	for want, s := range map[string]volumes.Status{
+	for want, s := range map[string]volumelist.Status{
 		"[]":                         {Node: "bare"}, // no backups are configured, so restic is not needed
 		"apt-get install restic":     {Node: "bare", Unprotected: "snapshot one lacks it"},
 		"into /usr/local/bin":        {Node: "bare", Operation: "restore"},
@@ -25,7 +26,7 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 		"it uses 2Ki":                {Used: 2048, Requested: 1024},
 	} {
 		s.Claim = "shop/data"
-		e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumes.Status{s}, Restic: map[string]string{"bare": "restic is not installed"}}}
+		e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumelist.Status{s}, Restic: map[string]string{"bare": "restic is not installed"}}}
 		if got := fmt.Sprint(backups.CheckVolumeBackups(e)); !strings.Contains(got, want) {
 			t.Errorf("%+v: %q is not in %s", s, want, got)
 		}
@@ -34,7 +35,7 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 
 func TestOmittedClaimIsNamedIfVolumesAreBackedUp(t *testing.T) {
 	t.Parallel()
-	e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumes.Status{{Claim: "shop/photos", Omitted: "CSI"}, {Claim: "shop/cache", Omitted: "CSI", Excluded: true}}}}
+	e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumelist.Status{{Claim: "shop/photos", Omitted: "CSI"}, {Claim: "shop/cache", Omitted: "CSI", Excluded: true}}}}
 	if got := backups.CheckVolumeBackups(e); len(got) > 0 {
 		t.Errorf("without backups of volumes: %v", got)
 	}

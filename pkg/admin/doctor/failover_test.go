@@ -15,8 +15,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 func replicaOn(node, kind, name string) corev1.Pod {
@@ -64,10 +64,10 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 	stateful := pod(func(p *corev1.Pod) { p.OwnerReferences[0].Kind = "StatefulSet" })
 	volume := func(err error) func(*evidence.Evidence) {
 		return func(e *evidence.Evidence) {
-			r := volumes.Rescue{Err: err}
+			r := planning.Rescue{Err: err}
 			r.Copy.Kind = copies.Backup
 			r.Claim, r.Copy.Time = &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data"}}, noon.Add(-5*time.Hour)
-			e.Failover.Volumes = map[string][]volumes.Rescue{"worker": {r}}
+			e.Failover.Volumes = map[string][]planning.Rescue{"worker": {r}}
 			e.Cluster.Pods[0].Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 		}
 	}

@@ -24,8 +24,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/golden"
 	"github.com/kelp-project/kelp/pkg/node/floating"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // example is a fault with the code of its alert, which is empty if it has none.
@@ -76,7 +76,7 @@ var faultsOfCluster = []example{
 	{"the members of etcd differ", verdict.ClusterProblem, func(e *evidence.Evidence) { e.Datastore.Alarms = []string{"CORRUPT"} }},
 	{"a node with a volume lacks restic", verdict.ClusterProblem, func(e *evidence.Evidence) {
 		e.Config.Snapshots.Volumes = true
-		e.Volumes.List = []volumes.Status{{Claim: "shop/db", Node: "main"}}
+		e.Volumes.List = []volumelist.Status{{Claim: "shop/db", Node: "main"}}
 		e.Volumes.Restic = map[string]string{"main": "restic is not installed"}
 	}},
 	{"a kubelet is newer than the server", "", func(e *evidence.Evidence) { e.Cluster.Nodes[0].Status.NodeInfo.KubeletVersion = "v1.38.0+kelp1" }},

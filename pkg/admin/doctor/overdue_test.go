@@ -13,7 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // No component reports a problem in these states, as if its loop hung.
@@ -56,10 +56,10 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 		}, nil},
 		"no snapshot": {withoutSnapshots, []string{snapshots}},
 		"old backup": {func(e *evidence.Evidence) {
-			e.Volumes.List = []volumes.Status{{Claim: "shop/data", Unprotected: "its last backup is old"}}
+			e.Volumes.List = []volumelist.Status{{Claim: "shop/data", Unprotected: "its last backup is old"}}
 		}, []string{"volume-backup-failed shop/data warning"}},
 		"standby that nobody judges": {func(e *evidence.Evidence) {
-			e.Volumes.List = []volumes.Status{{Claim: "shop/data", Standby: &volumes.StandbyStatus{}}}
+			e.Volumes.List = []volumelist.Status{{Claim: "shop/data", Standby: &volumelist.StandbyStatus{}}}
 			e.Volumes.StandbysJudged = map[string]time.Time{"shop/data": noon.Add(-time.Hour)}
 		}, []string{"check-failed shop/data warning"}},
 		"renewal is just due": {certificate(29), nil},

@@ -16,8 +16,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // BenchmarkDiagnose runs all checks without a cluster. Ten times the sites must take about ten times as long.
@@ -103,5 +103,5 @@ func addBoundClaim(e *evidence.Evidence, meta metav1.ObjectMeta) {
 		Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound},
 	})
 	e.Storage[0].Volumes = append(e.Storage[0].Volumes, volumedir.Volume{Path: path, State: volumedir.Present})
-	e.Volumes.List = append(e.Volumes.List, volumes.Status{Claim: meta.Namespace + "/" + meta.Name, Volume: name, Node: "a"})
+	e.Volumes.List = append(e.Volumes.List, volumelist.Status{Claim: meta.Namespace + "/" + meta.Name, Volume: name, Node: "a"})
 }

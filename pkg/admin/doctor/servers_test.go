@@ -15,7 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 var serverNames = []string{"main", "b", "c"}
@@ -54,7 +54,7 @@ func addRandomBackups(r *rand.Rand, e *evidence.Evidence) (wrong, unknown bool) 
 	case 0:
 		e.Cluster.Snapshots[0].Spec.Created = noon.AddDate(0, 0, -3)
 	case 1:
-		e.Volumes.List = []volumes.Status{{Claim: "shop/data", Unprotected: "it was never backed up"}}
+		e.Volumes.List = []volumelist.Status{{Claim: "shop/data", Unprotected: "it was never backed up"}}
 	case 2:
 		e.Volumes.Err = "timeout"
 		return false, true

@@ -12,8 +12,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/storage"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func checkStorage(e evidence.Evidence) []finding.Finding {
@@ -84,7 +84,7 @@ func TestMissingVolumeOffersAnotherDirectoryOfItsClaim(t *testing.T) {
 	ref := e.Cluster.Volumes[0].Spec.ClaimRef
 	dir := e.Storage[0].Dir + "/pvc-29a42781-352f-4c6e-8212-65c78cc502a3_" + ref.Namespace + "_" + ref.Name
 	e.Storage[0].Volumes = []volumedir.Volume{{Path: dir, State: volumedir.Present}, {Path: dir + "2", State: volumedir.Present}}
-	e.Volumes.List = []volumes.Status{{Claim: ref.Namespace + "/" + ref.Name, Searched: true}}
+	e.Volumes.List = []volumelist.Status{{Claim: ref.Namespace + "/" + ref.Name, Searched: true}}
 	got := fmt.Sprint(storage.Check(e))
 	if !strings.Contains(got, dir+": ") || strings.Contains(got, dir+"2") || strings.Contains(got, "delete the claim") {
 		t.Errorf("got %s", got)

@@ -10,7 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // subjectAlerts is the subject of the note about missing alerts.
@@ -43,9 +43,9 @@ func whyNoBackupOutside(e evidence.Evidence) string {
 	own, _ := e.Machines.Named(e.Config.Node.Name)
 	scheduled := e.Config.Snapshots.Volumes && !backups.Off(e)
 	switch {
-	case !slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return !s.Excluded && s.Omitted == "" }):
+	case !slices.ContainsFunc(e.Volumes.List, func(s volumelist.Status) bool { return !s.Excluded && s.Omitted == "" }):
 		return ""
-	case !scheduled && !slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Last != nil }):
+	case !scheduled && !slices.ContainsFunc(e.Volumes.List, func(s volumelist.Status) bool { return s.Last != nil }):
 		return "no volume has a backup, and none is scheduled"
 	case e.Config.S3.Enabled():
 		return ""

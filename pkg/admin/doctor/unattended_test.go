@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func TestClusterWithDataGetsNotesAboutAlertsAndBackups(t *testing.T) {
@@ -29,7 +30,7 @@ func TestClusterWithDataGetsNotesAboutAlertsAndBackups(t *testing.T) {
 	}
 	expect("without data")
 	e.Cluster.Claims = []corev1.PersistentVolumeClaim{{Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound}}}
-	e.Volumes.List = []volumes.Status{{Claim: "shop/data"}}
+	e.Volumes.List = []volumelist.Status{{Claim: "shop/data"}}
 	expect("with data", "no alerts", "no volume has a backup")
 	e.Status.Components[0].Note = ""
 	e.Volumes.List[0].Last = &volumes.Backup{}

@@ -26,6 +26,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 const (
@@ -84,7 +85,7 @@ func readmit(ctx context.Context, cluster *volumes.Cluster, n *corev1.Node) erro
 		return err
 	}
 	object := corev1.ObjectReference{APIVersion: "v1", Kind: "Node", Name: n.Name, UID: n.UID}
-	if err := cluster.SetAside(ctx, n.Name, func(message string) {
+	if err := planning.For(cluster).SetAside(ctx, n.Name, func(message string) {
 		log.G(ctx).WithField("node", n.Name).WithField("reason", message).Warn("kept data of returned node")
 		kubeclient.Record(ctx, cluster.Kube, kubeclient.Event{Object: object, Warning: true, Component: names.LostNodes, Reason: "VolumeDataKept", Message: message})
 	}); err != nil {

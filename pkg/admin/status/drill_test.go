@@ -12,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func TestWorkloadIsBackWhenItsPodsAreReady(t *testing.T) {
@@ -47,14 +48,14 @@ func TestWorkloadIsBackWhenItsPodsAreReady(t *testing.T) {
 func TestVolumeIsBackWhenItsDataIsOnThisMachine(t *testing.T) {
 	t.Parallel()
 	present, missing := volumedir.Volume{State: volumedir.Present}, volumedir.Volume{State: volumedir.Missing}
-	saved := volumes.Status{Node: "spare", Last: &volumes.Backup{}}
+	saved := volumelist.Status{Node: "spare", Last: &volumes.Backup{}}
 	for want, f := range map[string]volumeFacts{
 		"":                    {status: saved, onDisk: present},
 		"not on this machine": {status: saved, onDisk: missing},
 		"has not started":     {status: saved, onDisk: present, undecided: true},
-		"no backup":           {status: volumes.Status{Node: "agent"}, onDisk: present},
-		"waiting":             {status: volumes.Status{Node: "spare", Operation: "restore: waiting"}, onDisk: present},
-		"failed":              {status: volumes.Status{Node: "spare", Failed: "the restore failed"}, onDisk: present},
+		"no backup":           {status: volumelist.Status{Node: "agent"}, onDisk: present},
+		"waiting":             {status: volumelist.Status{Node: "spare", Operation: "restore: waiting"}, onDisk: present},
+		"failed":              {status: volumelist.Status{Node: "spare", Failed: "the restore failed"}, onDisk: present},
 	} {
 		f.node = "spare"
 		if got := f.problem(); !strings.Contains(got, want) || (got == "") != (want == "") {

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // recoveredVolumes returns each claim that has a volume.
@@ -21,7 +22,7 @@ func recoveredVolumes(ctx context.Context, cfg config.Config, kube kubernetes.In
 		return nil, err
 	}
 	defer cluster.Close()
-	local, err := cluster.List(ctx, cfg.Snapshots)
+	local, err := volumelist.For(cluster).List(ctx, cfg.Snapshots)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +36,7 @@ func recoveredVolumes(ctx context.Context, cfg config.Config, kube kubernetes.In
 			continue
 		}
 		name := claim.Namespace + "/" + claim.Name
-		i := slices.IndexFunc(local, func(s volumes.Status) bool { return s.Claim == name })
+		i := slices.IndexFunc(local, func(s volumelist.Status) bool { return s.Claim == name })
 		if i < 0 || local[i].Omitted != "" {
 			list = append(list, recovered("", name, "kelp does not back it up: see kelp volume list"))
 			continue
@@ -56,7 +57,7 @@ func recoveredVolumes(ctx context.Context, cfg config.Config, kube kubernetes.In
 
 // volumeFacts are what the cluster and the disk of this machine say about a local volume.
 type volumeFacts struct {
-	status    volumes.Status
+	status    volumelist.Status
 	onDisk    volumedir.Volume
 	node      string // this machine
 	undecided bool

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -34,11 +35,11 @@ func getTrash(ctx context.Context, cfg config.Config) Trash {
 		return Trash{}
 	}
 	defer cluster.Close()
-	judged, _ := cluster.JudgeCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: timeout / 3})
+	judged, _ := retention.For(cluster).JudgeCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: timeout / 3})
 	return countTrash(judged.Trash())
 }
 
-func countTrash(trash volumes.Trash) Trash {
+func countTrash(trash retention.Trash) Trash {
 	t := Trash{Entries: len(trash.Entries), Unlisted: len(trash.Unknown)}
 	for _, d := range slices.Backward(trash.Entries) {
 		if d.Reason == volumedir.ClaimDeleted && !d.IsEmpty() && !slices.Contains(t.Deleted, d.Claim) {

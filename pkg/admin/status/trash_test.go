@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -19,7 +20,7 @@ func TestStatusNamesDeletedClaimsAndNextExpiry(t *testing.T) {
 		d.Expires = now.Add(left)
 		return d
 	}
-	trash := volumes.Trash{Entries: []volumes.Deleted{
+	trash := retention.Trash{Entries: []volumes.Deleted{
 		entry("shop/awaited", volumedir.ClaimDeleted, 0),
 		entry("shop/files", volumedir.VolumeMoved, 5*time.Hour),
 		entry("shop/renamed", volumedir.ClaimDeleted, 72*time.Hour),

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // Volumes counts the volumes of a cluster that backs them up.
@@ -30,9 +30,9 @@ type Volumes struct {
 	Unknown string `json:"unknown,omitempty"`
 }
 
-func countVolumes(list []volumes.Status) Volumes {
+func countVolumes(list []volumelist.Status) Volumes {
 	v := Volumes{Total: len(list)}
-	v.Checked, v.DataChecked = volumes.OldestChecks(list)
+	v.Checked, v.DataChecked = volumelist.OldestChecks(list)
 	for _, s := range list {
 		if s.Last == nil && !s.Excluded {
 			v.Without = append(v.Without, s.Claim)

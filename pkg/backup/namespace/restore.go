@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // patience is how long a restore waits for a deletion, a binding or a webhook.
@@ -31,7 +32,7 @@ type Request struct {
 	AllowEmpty bool
 	// Prefer chooses between the backups of the snapshot and newer copies. Without it, Questions can ask.
 	Prefer copies.Preference
-	volumes.Questions
+	planning.Questions
 
 	API      kubeclient.Set
 	Volumes  *volumes.Cluster

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 func TestNewObjectsLackWhatTheClusterAssigned(t *testing.T) {
@@ -113,7 +113,7 @@ func TestOnlyVolumesThatKeepTheirDataAreUsedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		existing, _ := decideExisting(claim, &pv)
-		if got := [2]volumeAction{existing, decideDeleted(&pv, volumes.ErrNoData)}; got != want {
+		if got := [2]volumeAction{existing, decideDeleted(&pv, planning.ErrNoData)}; got != want {
 			t.Errorf("%s: %v, want %v", text, got, want)
 		}
 	}

@@ -10,13 +10,13 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // fillVolumes gives the claims that exist by now their volumes, and waits until they are bound.
 func (r *run) fillVolumes(ctx context.Context) {
 	var started, refilled []*item
-	var plans []volumes.Plan
+	var plans []planning.Plan
 	uids := map[string]types.UID{}
 	for _, it := range r.items {
 		v := it.volume
@@ -39,7 +39,7 @@ func (r *run) fillVolumes(ctx context.Context) {
 		}
 		started = append(started, it)
 	}
-	for i, result := range r.Volumes.Refill(ctx, plans, uids, r.Progress) {
+	for i, result := range planning.For(r.Volumes).Refill(ctx, plans, uids, r.Progress) {
 		refilled[i].noteResult(result)
 	}
 	for _, it := range started {

@@ -8,14 +8,14 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // setVolume records the plan for a claim, and says where its data comes from.
 func (r *run) setVolume(it *item, v *volume) {
 	it.volume = v
-	lost := v.action == fail && errors.Is(v.Err, volumes.ErrNoData)
+	lost := v.action == fail && errors.Is(v.Err, planning.ErrNoData)
 	switch {
 	case v.action == nothing:
 		return
@@ -46,7 +46,7 @@ func (r *run) outlastsSnapshot(v *volume) bool {
 }
 
 // noteRefill says where the data of a claim comes from, and what that passes over or deletes.
-func (it *item) noteRefill(p volumes.Plan) {
+func (it *item) noteRefill(p planning.Plan) {
 	switch c := p.Taken; c.Kind {
 	case "":
 		it.note("an earlier restore is still filling its volume")
@@ -84,7 +84,7 @@ func (r *run) noteUnused(list []copies.Copy) {
 }
 
 // noteResult records how the refill of a claim has ended.
-func (it *item) noteResult(result volumes.Result) {
+func (it *item) noteResult(result planning.Result) {
 	it.volume.Err = result.Err
 	if result.From == copies.Directory && it.volume.plan.Taken.Kind != copies.Directory {
 		it.note("node %s still had the directory, so its data was kept instead", result.Node)

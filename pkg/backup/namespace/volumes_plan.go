@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -37,7 +38,7 @@ type volume struct {
 	action volumeAction
 	name   string                   // of the PersistentVolume
 	PV     *corev1.PersistentVolume // nil if the snapshot lacks it
-	plan   volumes.Plan             // of a refill
+	plan   planning.Plan            // of a refill
 	Err    error
 }
 
@@ -58,7 +59,7 @@ func decideExisting(claim *item, pv *corev1.PersistentVolume) (volumeAction, err
 	case pv.DeletionTimestamp != nil, ref != nil && ref.UID != "" && !outlivesClaim(pv):
 		return fail, fmt.Errorf("PersistentVolume %s: %w; if it stays, kelp kubectl describe pv %[1]s says why", pv.Name, errDeleting)
 	case pv.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimRecycle:
-		return fail, fmt.Errorf("%w by the policy Recycle", volumes.ErrNoData)
+		return fail, fmt.Errorf("%w by the policy Recycle", planning.ErrNoData)
 	}
 	return rebind, nil
 }
@@ -69,7 +70,7 @@ func decideDeleted(pv *corev1.PersistentVolume, missing error) volumeAction {
 	switch {
 	case missing == nil:
 		return refill
-	case errors.Is(missing, volumes.ErrNoData) && pv != nil && outlivesClaim(pv):
+	case errors.Is(missing, planning.ErrNoData) && pv != nil && outlivesClaim(pv):
 		return recreate
 	}
 	return fail
@@ -78,8 +79,8 @@ func decideDeleted(pv *corev1.PersistentVolume, missing error) volumeAction {
 // formerVolume returns the volume that was bound to a claim of the snapshot. Users write volumeName, so
 // only the UID in the PersistentVolume proves that. A claim without one can have got the volume with its
 // own UID later.
-func (x index) formerVolume(claim *item) (volumes.DeletedVolume, error) {
-	v := volumes.DeletedVolume{Claim: claim.Namespace + "/" + claim.Name, Name: volumes.OwnVolumeName(claim.GetUID())}
+func (x index) formerVolume(claim *item) (planning.DeletedVolume, error) {
+	v := planning.DeletedVolume{Claim: claim.Namespace + "/" + claim.Name, Name: volumes.OwnVolumeName(claim.GetUID())}
 	named := field[string](claim.saved(), "spec", "volumeName")
 	v.Name = cmp.Or(named, v.Name)
 	if x.byRef[objects.Ref{Resource: pvs, Name: v.Name}] == nil {
@@ -106,7 +107,7 @@ func (r *run) planVolumes(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var waiting []*item
-	request := volumes.RefillRequest{Namespace: r.Namespace, Snapshot: r.set, Prefer: r.Prefer, Questions: r.Questions}
+	request := planning.RefillRequest{Namespace: r.Namespace, Snapshot: r.set, Prefer: r.Prefer, Questions: r.Questions}
 	for _, it := range r.items {
 		if !it.is(claims) || it.otherVolume || it.Err != nil {
 			continue
@@ -130,13 +131,13 @@ func (r *run) planVolumes(ctx context.Context) error {
 		}
 	}
 	request.Workloads = r.savedWorkloads()
-	refills, err := r.Volumes.PlanRefills(ctx, request)
+	refills, err := planning.For(r.Volumes).PlanRefills(ctx, request)
 	if err != nil {
 		return fmt.Errorf("find data of volumes: %w", err)
 	}
 	for i, plan := range refills.Plans {
 		former := request.Volumes[i]
-		neverBound := field[string](waiting[i].saved(), "spec", "volumeName") == "" && errors.Is(plan.Err, volumes.ErrNoData)
+		neverBound := field[string](waiting[i].saved(), "spec", "volumeName") == "" && errors.Is(plan.Err, planning.ErrNoData)
 		if !neverBound {
 			r.setVolume(waiting[i], &volume{action: decideDeleted(former.PV, plan.Err), name: former.Name, PV: former.PV, plan: plan, Err: plan.Err})
 			continue

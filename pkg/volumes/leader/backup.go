@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 )
 
 // backupRun is the backup of all volumes of a set.
@@ -189,7 +190,7 @@ func (b *backupRun) wasGivenUp(ctx context.Context, v volumes.Volume) bool {
 	if len(b.request.Claims) > 0 {
 		return false
 	}
-	wanted, err := b.IsWanted(ctx, v)
+	wanted, err := retention.For(b.Cluster).IsWanted(ctx, v)
 	return err == nil && !wanted
 }
 

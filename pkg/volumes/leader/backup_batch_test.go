@@ -7,6 +7,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 func TestSnapshotAroundRestoreOfAllIsIncomplete(t *testing.T) {
@@ -15,7 +16,7 @@ func TestSnapshotAroundRestoreOfAllIsIncomplete(t *testing.T) {
 	w.addFiles(w.provision("data", "agent", ""))
 	_, err := w.Backup(t.Context(), operation.BackupRequest{Name: "long", To: w.dir, Claims: []string{"shop/data"}}, nil)
 	must(t, err)
-	_, err = w.RestoreAll(t.Context(), volumes.RestoreAllRequest{Namespace: "shop", Snapshot: "both"}, nil)
+	_, err = w.RestoreAll(t.Context(), planning.RestoreAllRequest{Namespace: "shop", Snapshot: "both"}, nil)
 	must(t, err)
 
 	// The snapshot goes on with its other volume, as under a new leader.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -25,6 +25,6 @@ func TestRestorePassesOverFutureBackupInFormerRepository(t *testing.T) {
 	w.backUp("second", 1)
 	expectFiles(t, w.dir.Path+"/volumes/*/config", 2)
 	w.write(dir, "damaged")
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "second")
 }

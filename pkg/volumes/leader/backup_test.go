@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -74,7 +75,7 @@ func TestRestoreKeepsAllAttributesAndFollowsNoLinks(t *testing.T) {
 	// The restore must not write through the link that has replaced a directory.
 	must(t, os.RemoveAll(dir+"/sub"), os.Symlink(outside, dir+"/sub"))
 	w.write(dir, "new")
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	if got := describe(t, w.expect("data", "agent", "old")); got != want {
 		t.Errorf("the restored volume has\n%s\nwant\n%s", got, want)
 	}
@@ -83,11 +84,11 @@ func TestRestoreKeepsAllAttributesAndFollowsNoLinks(t *testing.T) {
 	}
 	expectFiles(t, filepath.Dir(dir)+"/[^.]*", 3) // the directory, its marker and its history
 
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Snapshot: "first.snapshot.zst", To: "shop/copy", Node: "server"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", Snapshot: "first.snapshot.zst", To: "shop/copy", Node: "server"}, nil).Err)
 	w.expect("copy", "server", "old")
-	expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err, "has a volume already")
-	expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Snapshot: "other"}, nil).Err, "snapshot other has no backup")
-	expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Node: "typo"}, nil).Err, `no node "typo"`)
+	expectError(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err, "has a volume already")
+	expectError(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", Snapshot: "other"}, nil).Err, "snapshot other has no backup")
+	expectError(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", Node: "typo"}, nil).Err, `no node "typo"`)
 
 	expectFiles(t, w.dir.Path+"/volumes/*/locks/*", 0)
 	target := t.TempDir()
@@ -155,9 +156,9 @@ func TestRetentionKeepsNewestBackupOfExistingVolume(t *testing.T) {
 	w.settle()
 	expectFiles(t, w.dir.Path+"/volumes/*/snapshots/*", 1)
 
-	expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Node: "server"}, nil).Err, "kelp node lost agent")
+	expectError(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", Node: "server"}, nil).Err, "kelp node lost agent")
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	w.expect("data", "server", "second")
 

@@ -15,12 +15,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
-var wholeShop = volumes.RestoreAllRequest{Namespace: "shop"}
+var wholeShop = planning.RestoreAllRequest{Namespace: "shop"}
 
 // addFiles gives the shop a second claim with a pod, on the server. The snapshot "both" has "saved" in each of
 // the two directories that it returns, which now have "current".
@@ -107,9 +107,9 @@ func TestRestoreOfAllStopsNoPodWithoutAllBackups(t *testing.T) {
 	w.backUp("one", 1)
 	lost := w.onlyRepository()
 	w.addFiles(data)
-	_, err := w.RestoreAll(t.Context(), volumes.RestoreAllRequest{Namespace: "shop", Snapshot: "one"}, nil)
+	_, err := w.RestoreAll(t.Context(), planning.RestoreAllRequest{Namespace: "shop", Snapshot: "one"}, nil)
 	expectError(t, err, "snapshot one is incomplete: it lacks shop/files")
-	_, err = w.RestoreAll(t.Context(), volumes.RestoreAllRequest{Namespace: "sho"}, nil)
+	_, err = w.RestoreAll(t.Context(), planning.RestoreAllRequest{Namespace: "sho"}, nil)
 	expectError(t, err, "no volume of the namespace has a backup")
 	must(t, os.RemoveAll(lost.Path()))
 	_, err = w.RestoreAll(t.Context(), wholeShop, nil)
@@ -132,7 +132,7 @@ func TestRestoreOfNamedClaimsLeavesOtherApplicationsAlone(t *testing.T) {
 	w.backUp("three", 3)
 	w.write(other, "current")
 	restore := func(snapshot string, claims ...string) error {
-		results, err := w.RestoreAll(t.Context(), volumes.RestoreAllRequest{Claims: claims, Snapshot: snapshot}, nil)
+		results, err := w.RestoreAll(t.Context(), planning.RestoreAllRequest{Claims: claims, Snapshot: snapshot}, nil)
 		for _, r := range results {
 			must(t, r.Err)
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -119,7 +120,7 @@ func TestRecoveryFindsBackupsThatAreNewerThanSnapshot(t *testing.T) {
 	if set, err := state.Get[volumes.Set](ctx, w.Documents, volumes.SetsDir+"/second"); err != nil || !set.Standalone {
 		t.Errorf("the only backup of an unknown claim can expire: %+v, %v", set, err)
 	}
-	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/later"}, nil).Err)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/later"}, nil).Err)
 	w.expect("later", "server", "later")
 }
 
@@ -177,7 +178,7 @@ func TestTokenAloneOpensBackupOfFormat3AfterRotation(t *testing.T) {
 		}
 	}
 	w.lead(fencing.Epoch{})
-	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "precious")
 }
 
@@ -207,9 +208,9 @@ func TestDeletedClaimComesBackAsItWasAndOtherClaimMakesNameAmbiguous(t *testing.
 	must(t, err)
 	w.backUp("first", 1)
 	w.removeObjects("data")
-	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.backUp("second", 1)
-	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err)
 	if c := w.removeObjects("copy"); len(c.Labels)+len(c.Annotations) > 0 {
 		t.Errorf("the copy belongs to the chart: %+v", c.ObjectMeta)
 	}
@@ -219,10 +220,10 @@ func TestDeletedClaimComesBackAsItWasAndOtherClaimMakesNameAmbiguous(t *testing.
 
 	w.provision("data", "agent", "")
 	w.backUp("third", 1)
-	err = w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data"}, nil).Err
+	err = w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data"}, nil).Err
 	for _, text := range []string{"2 claims", "--snapshot second: 8", "--snapshot third: 0"} {
 		expectError(t, err, text)
 	}
-	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "second"}, nil).Err)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data", Snapshot: "second"}, nil).Err)
 	w.expect("data", "agent", "precious")
 }

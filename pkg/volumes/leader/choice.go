@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // chooseCopy decides what a recovery takes. It runs before each attempt, because nodes and buckets respond
@@ -81,7 +82,7 @@ func (m *mover) findCopies(ctx context.Context) (volumes.Found, error) {
 	if i < 0 || !isRenamed || found.IsAdopted(newest) {
 		return found, nil
 	}
-	if err := m.c.KeepRival(ctx, found, claimed[i], newest); err != nil {
+	if err := planning.For(m.c.Cluster).KeepRival(ctx, found, claimed[i], newest); err != nil {
 		return found, fmt.Errorf("take %s: %w", newest, err)
 	}
 	return m.c.FindCopies(ctx, search)

@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -41,9 +42,9 @@ func TestCommandGoesOnWhenAwaitedNodeResponds(t *testing.T) {
 	s.setDown("agent", true)
 	patient := *s.Cluster
 	patient.Jobs.Patience = time.Hour
-	r := volumes.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest}
+	r := planning.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest}
 	r.Waiting = func(progress.Update) { s.setDown("agent", false) }
-	must(t, patient.Restore(t.Context(), r, nil).Err)
+	must(t, planning.For(&patient).Restore(t.Context(), r, nil).Err)
 	s.expectRecords("shop/db", "agent", 2)
 }
 
@@ -95,7 +96,7 @@ func TestUndeletedVolumeStaysIfItsMoveDoesNotFit(t *testing.T) {
 	s := siteWithNewerData(t)
 	s.play(step{action: move, node: "other"}, step{action: install, claim: "team/db"}, step{action: deleteClaim, claim: "team/db"})
 	s.play(step{action: fillDisk, variant: 1}, step{action: deleteClaim})
-	result := s.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest, Node: "agent"}, nil)
+	result := s.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest, Node: "agent"}, nil)
 	must(t, result.Err)
 	s.expectRecords("shop/db", "other", 2)
 	s.purgeAsProposed(result.Note, "team/db")

@@ -18,8 +18,8 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // beforeJobs calls a function before a node gets a job, which it may change. No leader may run yet.
@@ -120,7 +120,7 @@ func TestRestoreFailsIfStagedFileIsDamaged(t *testing.T) {
 	})
 	for _, version := range []string{"0.14", "0.18"} {
 		w.installRestic("agent", version)
-		expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err, "Unexpected content")
+		expectError(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err, "Unexpected content")
 		w.expect("data", "agent", "second")
 	}
 }
@@ -148,7 +148,7 @@ func TestLinkTargetThatIsNotUTF8IsKeptOrReported(t *testing.T) {
 	must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
 	expectInventory(t, w.expect("data", "server", "first"), want)
 
-	restored := w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil)
+	restored := w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil)
 	if restored.Err != nil || !strings.Contains(restored.Note, `check the target of link "latin"`) {
 		t.Errorf("the restore of a changed link has ended as %+v", restored)
 	}

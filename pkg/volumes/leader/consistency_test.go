@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // duringPasses calls do at each request of restic, with the number of passes that have read all files.
@@ -65,7 +65,7 @@ func TestVolumesOfPodAreFromMomentOfFreeze(t *testing.T) {
 	must(t, w.Operations.Submit(t.Context(), operation.New(operation.Prune)))
 	w.settle()
 	for _, claim := range []string{"data", "log"} {
-		r := w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/" + claim}, nil)
+		r := w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/" + claim}, nil)
 		if r.Err != nil || r.Backup.Method != "freeze" || strings.Contains(r.Note, "consistent") {
 			t.Fatalf("the restore of %s: %+v", claim, r)
 		}
@@ -85,7 +85,7 @@ func TestResticReadsFrozenVolumeIfNodeCannotCopyIt(t *testing.T) {
 	must(t, w.api.Tracker().Add(runningPod("db", "agent", patientPod, "data")), os.WriteFile(filepath.Dir(dir)+"/.shadows", nil, 0o600))
 	w.changeAfterFirstPass(dir)
 	w.backUp("busy", 1)
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "new")
 }
 
@@ -109,7 +109,7 @@ func TestBackupWithoutFreezeIsKeptAndCalledNotConsistent(t *testing.T) {
 				w.expectProblems()
 			}
 			caveats, err := w.Caveats(t.Context(), "busy")
-			r := w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil)
+			r := w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil)
 			must(t, err, r.Err)
 			w.expect("data", "agent", "old")
 			for _, text := range []string{strings.Join(caveats, ""), r.Note} {

@@ -27,6 +27,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 )
 
 const (
@@ -46,7 +47,7 @@ type Options struct {
 	// KeepDeleted returns the setting volumes.keepDeleted.
 	KeepDeleted func() time.Duration
 	// Known is shared with the provisioner.
-	Known *volumes.Memory
+	Known *retention.Memory
 }
 
 // Run performs the operations of the cluster and checks its backups until ctx is done. Only the leader

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 	"github.com/kelp-project/kelp/tests/need"
 )
@@ -45,7 +45,7 @@ func TestRestoreWritesNothingIntoBareMountPoint(t *testing.T) {
 	must(t, os.Rename(mountPoint, mountPoint+"-unmounted"))
 	must(t, os.Mkdir(mountPoint, 0o700))
 
-	err := w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err
+	err := w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err
 	expectError(t, err, "rm "+storage.DiskRecordFile())
 	expectFiles(t, mountPoint+"/*", 0)
 

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -22,7 +23,7 @@ type answerOfFormat7 struct{ Allowed, Diverged, ClaimIsBack, Recreated, LastOfDe
 
 // askAsAgent returns the response of the server if an agent of format 7 asks about an entry of its trash.
 func (w *world) askAsAgent(e volumedir.Entry) (response answerOfFormat7) {
-	endpoint := volumes.ExpiryEndpoint{
+	endpoint := retention.ExpiryEndpoint{
 		Connect:  func() (*volumes.Cluster, error) { return w.Cluster, nil },
 		Identify: func(*http.Request) string { return "agent" },
 		Paths:    w.keys,

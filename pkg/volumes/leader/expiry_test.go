@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs/btrfstest"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -57,7 +58,7 @@ func TestFormerStandbyCopyExpiresOnlyWhileVolumeIsWithinReach(t *testing.T) {
 			w.expectInTrashOfServer(volumedir.StandbyEnded, "data")
 			c.then(w, dir)
 
-			endpoint := volumes.ExpiryEndpoint{
+			endpoint := retention.ExpiryEndpoint{
 				Connect:  func() (*volumes.Cluster, error) { return w.Cluster, nil },
 				Identify: func(r *http.Request) string { return r.TLS.PeerCertificates[0].Subject.CommonName },
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/node"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/standby/replica"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -74,7 +75,7 @@ func (w *world) standbyEndpoint(server string) http.Handler {
 	return http.HandlerFunc(func(res http.ResponseWriter, req *http.Request) {
 		mux := http.NewServeMux()
 		replica.Endpoint{Store: w.workerOf(server).Replicas, Records: w.Standbys, Identify: nameOfClient}.Register(mux.Handle)
-		mux.Handle(volumedir.ExpiryPath, volumes.ExpiryEndpoint{Connect: func() (*volumes.Cluster, error) { return w.Cluster, nil }, Identify: nameOfClient})
+		mux.Handle(volumedir.ExpiryPath, retention.ExpiryEndpoint{Connect: func() (*volumes.Cluster, error) { return w.Cluster, nil }, Identify: nameOfClient})
 		mux.ServeHTTP(res, req)
 	})
 }

@@ -46,16 +46,22 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/node"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
 // world is a server and an agent with the real datastore, endpoint and restic. Only the API is a fake.
 type world struct {
 	*volumes.Cluster
+	planning.Planner
+	retention.Keeper
+	volumelist.Lister
 	t        *testing.T
 	api      *fake.Clientset
 	stores   *repository.Stores
@@ -200,6 +206,9 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 		mux.Handle(serversPath+name+"/", http.StripPrefix(serversPath+name, w.standbyEndpoint(name)))
 	}
 	w.Cluster = &volumes.Cluster{Client: volumes.NewClient(documents), Kube: w.api, Jobs: job.Caller{Pause: 10 * time.Millisecond}}
+	w.Planner = planning.For(w.Cluster)
+	w.Keeper = retention.For(w.Cluster)
+	w.Lister = volumelist.For(w.Cluster)
 	w.Jobs.Send = func(ctx context.Context, method, path string) (string, error) {
 		return w.Jobs.SendData(ctx, method, path, nil)
 	}

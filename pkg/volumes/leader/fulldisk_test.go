@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 func TestFullDiskOfSnapshotsLosesNothing(t *testing.T) {
@@ -25,7 +25,7 @@ func TestFullDiskOfSnapshotsLosesNothing(t *testing.T) {
 
 	writeRandom(dir+"/large", 2*diskSize)
 	w.write(dir, "second")
-	var moved volumes.Result
+	var moved planning.Result
 	var moving sync.WaitGroup
 	writeRandom(w.provision("other", "server", "other")+"/large", 2*diskSize)
 	// The move starts when the backup has filled the disk. So both wait for restic's retries at once.
@@ -51,7 +51,7 @@ func TestFullDiskOfSnapshotsLosesNothing(t *testing.T) {
 	}
 
 	writeRandom(w.dir.Path+"/filler", diskSize)
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err, os.Remove(w.dir.Path+"/filler"))
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err, os.Remove(w.dir.Path+"/filler"))
 	w.expect("data", "agent", "first")
 	w.plainRestic("shop/data", "check", "--read-data")
 }
@@ -72,7 +72,7 @@ func TestFullDiskOfVolumeLosesNothing(t *testing.T) {
 	writeRandom(dir+"/large", 2<<20)
 	writeRandom(storage+"/filler", diskSize)
 	w.backUp("first", 1)
-	restore := func() error { return w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err }
+	restore := func() error { return w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err }
 	expectError(t, restore(), "no space left on device")
 
 	// Now the disk fills up while restic writes.

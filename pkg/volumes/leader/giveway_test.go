@@ -17,9 +17,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
@@ -148,7 +148,7 @@ func TestNoOperationBlocksRescue(t *testing.T) {
 			w := newTrapWorld(t, c.withStandby)
 			w.dieDuring(c.op(w), c.after)
 			w.setAgent(corev1.ConditionUnknown, machines.LostTaint)
-			results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+			results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 			must(t, err)
 			for _, r := range results {
 				must(t, r.Err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -16,7 +17,7 @@ import (
 // firstPass copies the volume of a move while its pods run. It uses restic unless the target has a standby copy
 // that can be brought up to date.
 func (m *mover) firstPass(ctx context.Context) (err error) {
-	m.Pair, _, err = m.c.PairForMove(ctx, m.Transfer)
+	m.Pair, _, err = planning.For(m.c.Cluster).PairForMove(ctx, m.Transfer)
 	if err != nil {
 		return err
 	}

@@ -13,10 +13,10 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
@@ -58,7 +58,7 @@ func TestStandbyTakesOverIfSourceDiesDuringMoveToIt(t *testing.T) {
 	w.writeWhenPodStops(w.expect("data", "agent", "current"))
 	w.dieDuring(w.move(), job.StageStandby)
 	w.setAgent(corev1.ConditionUnknown, machines.LostTaint)
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err)
 	must(t, results[0].Err)
 	w.expectPodOn("")

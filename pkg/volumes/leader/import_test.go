@@ -10,20 +10,20 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/node"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // importOf returns an import into shop/data of a file with some content, and another one of a size. It
 // calls midway when the node has got a part.
-func (w *world) importOf(content string, size int64, midway func()) volumes.ImportRequest {
+func (w *world) importOf(content string, size int64, midway func()) planning.ImportRequest {
 	dir := w.t.TempDir()
 	w.write(dir, content)
 	writeRandom(dir+"/large", size)
 	s, err := node.DirectorySource(w.t.Context(), dir, w.dir.Path)
 	must(w.t, err)
-	return volumes.ImportRequest{Claim: "shop/data", Send: func(ctx context.Context, to io.Writer, _ progress.Func) error {
+	return planning.ImportRequest{Claim: "shop/data", Send: func(ctx context.Context, to io.Writer, _ progress.Func) error {
 		return s.Send(ctx, to, func(u progress.Update) {
 			if u.Done > 2<<20 && midway != nil {
 				midway()

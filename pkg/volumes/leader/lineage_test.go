@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // An undelete puts the data into a new PersistentVolume, and the backups of the old one are still its backups.
@@ -26,7 +26,7 @@ func TestLastFullBackupStaysAcrossAnUndelete(t *testing.T) {
 				wipe()
 			}
 			deleteClaim()
-			must(t, w.Undelete(ctx, volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
+			must(t, w.Undelete(ctx, planning.UndeleteRequest{Claim: "shop/data"}, nil).Err)
 			if !wipedFirst {
 				wipe()
 			}
@@ -49,7 +49,7 @@ func TestBackupAfterAnUndeleteSupersedesTheEarlierBackups(t *testing.T) {
 	deleteClaim := w.install("agent", "precious", 9*24*time.Hour)
 	w.backUp("before", 1)
 	deleteClaim()
-	must(t, w.Undelete(ctx, volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Undelete(ctx, planning.UndeleteRequest{Claim: "shop/data"}, nil).Err)
 	must(t, w.Forget(ctx, "before"))
 	w.settle()
 	w.expectBackups("data", "before")

@@ -17,9 +17,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/namespace"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
@@ -101,8 +101,8 @@ func TestDryRunNamesChoiceAndLackOfSpaceAndChangesNothing(t *testing.T) {
 func TestTerminalProposesNewerCopy(t *testing.T) {
 	s := siteWithNewerData(t)
 	s.play(step{action: deleteClaim})
-	r := volumes.RestoreRequest{Claim: "shop/db"}
-	r.TakeNewest = func(plans []volumes.Plan) (bool, error) {
+	r := planning.RestoreRequest{Claim: "shop/db"}
+	r.TakeNewest = func(plans []planning.Plan) (bool, error) {
 		if p := plans[0]; p.Taken.Kind != copies.Backup || p.Newer.Kind != copies.Trash {
 			t.Errorf("the question is about %s and %s", p.Taken, p.Newer)
 		}
@@ -188,7 +188,7 @@ func TestRestoreGivesWayWhenDiskFillsUpMeanwhile(t *testing.T) {
 		}
 		next.ServeHTTP(res, req)
 	})
-	expectError(t, s.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/db"}, nil).Err, "no space left")
+	expectError(t, s.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/db"}, nil).Err, "no space left")
 	expectFiles(t, agent.Paths.LocalStorage+"/.trash/*/data/"+recordPrefix+"*", 2)
 }
 
@@ -200,7 +200,7 @@ func TestEntryThatWasPassedOverIsNamedUntilItLeaves(t *testing.T) {
 		t.Fatalf("the unused copies are %v, want the first entry; %v", unused, err)
 	}
 	offer := unused[0].Command()
-	expectText(t, s.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest}, nil).Note, offer)
+	expectText(t, s.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/db", Prefer: copies.PreferNewest}, nil).Note, offer)
 	expectText(t, s.play(step{action: restoreNamespace, variant: 1}), offer)
 	expectText(t, s.play(step{action: deleteNamespace}, step{action: restoreNamespace, variant: 1}), offer)
 }

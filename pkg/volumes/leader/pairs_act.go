@@ -9,6 +9,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -140,7 +141,7 @@ func (p *pairs) retire(ctx context.Context, machines map[string]standby.Machine,
 
 // setAside keeps the last state of a former primary in its trash. Its pods stay fenced until then.
 func (p *pairs) setAside(ctx context.Context, r standby.Record) error {
-	err := p.SetAsideOne(ctx, r.Primary, r.Directory, func(message string) {
+	err := planning.For(p.Cluster).SetAsideOne(ctx, r.Primary, r.Directory, func(message string) {
 		log.G(ctx).WithField("node", r.Primary).WithField("reason", message).Warn("kept data of returned node")
 		p.event(ctx, r.Claim, true, "VolumeDataKept", "node "+r.Primary+" has returned: "+message)
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -85,7 +86,7 @@ func (p *pairs) begin(ctx context.Context, c *pairedClaim, server string) error 
 }
 
 func (p *pairs) submitConversion(ctx context.Context, c *pairedClaim) error {
-	t, err := p.TransferOf(ctx, c.volume)
+	t, err := planning.For(p.Cluster).TransferOf(ctx, c.volume)
 	if err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs/btrfstest"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -55,6 +55,6 @@ func TestOwnerChoosesDivergedCopyWithCommandOfEvent(t *testing.T) {
 	if !slices.ContainsFunc(events.Items, givesCommand) {
 		t.Errorf("the events are %+v", events.Items)
 	}
-	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data", ID: id}, nil).Err)
+	must(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data", ID: id}, nil).Err)
 	w.expect("data", "server", "today")
 }

@@ -9,12 +9,13 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs/btrfstest"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func (w *world) mountBtrfs() {
@@ -64,7 +65,7 @@ func (w *world) copyToStandby() {
 	}
 }
 
-func (w *world) standbyStatus() volumes.StandbyStatus {
+func (w *world) standbyStatus() volumelist.StandbyStatus {
 	list, err := w.List(w.t.Context(), config.Snapshots{})
 	must(w.t, err)
 	w.Measure(w.t.Context(), list)
@@ -104,7 +105,7 @@ func TestLostVolumeGetsStandbyCopyInsteadOfBackup(t *testing.T) {
 	w.write(dir, "copied")
 	w.copyToStandby()
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	w.expect("data", "server", "copied")
 	if results[0].From != copies.Standby {
@@ -119,7 +120,7 @@ func TestRestoreOfMissingVolumeDoesNotOverwriteStandbyCopy(t *testing.T) {
 	w.copyToStandby()
 	must(t, os.RemoveAll(dir))
 	w.maintainPairs(fencing.Epoch{}, "shop/data")
-	result := w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil)
+	result := w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil)
 	must(t, result.Err)
 	if !strings.Contains(result.Note, "the standby copy on node server") {
 		t.Errorf("the note is %q", result.Note)

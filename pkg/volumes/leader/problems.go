@@ -10,9 +10,9 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // reportProblems reports what is wrong with the backups of volumes.
@@ -21,7 +21,7 @@ func (u *upkeep) reportProblems(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	list, err := u.ListIfUsed(ctx, u.settings())
+	list, err := volumelist.For(u.Cluster).ListIfUsed(ctx, u.settings())
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (u *upkeep) reportProblems(ctx context.Context) error {
 }
 
 // problemsOf returns the problems of the volumes, and of the backups of each, also of deleted ones.
-func problemsOf(list []volumes.Status, backups map[string][]repository.Stored, epoch string) (found []health.Problem) {
+func problemsOf(list []volumelist.Status, backups map[string][]repository.Stored, epoch string) (found []health.Problem) {
 	exists := map[string]bool{}
 	for _, s := range list {
 		exists[s.Volume] = true

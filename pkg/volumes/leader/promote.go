@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
@@ -132,7 +133,7 @@ func (p *pairs) submitPromotion(ctx context.Context, c *pairedClaim, r standby.R
 	if free, err := p.endTransfer(ctx, c, r); !free {
 		return err
 	}
-	t, err := p.TransferOf(ctx, c.volume)
+	t, err := planning.For(p.Cluster).TransferOf(ctx, c.volume)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -27,7 +28,7 @@ func (c *controller) prune(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	judged, err := c.InEpoch(c.epoch).JudgeRepositories(ctx, "")
+	judged, err := retention.For(c.InEpoch(c.epoch)).JudgeRepositories(ctx, "")
 	if err != nil {
 		return err
 	}
@@ -86,7 +87,7 @@ func (c *controller) repeatPostponedPrune(ctx context.Context) error {
 // reads all again, because a prune can wait for hours. Related has the names of all repositories with the same claim
 // or lineage. The caller must have the repository's lock.
 func (c *controller) expire(ctx context.Context, r *repository.Record, related []string) (untidy bool, err error) {
-	judged, err := c.InEpoch(c.epoch).JudgeRepositories(ctx, r.Claim, related...)
+	judged, err := retention.For(c.InEpoch(c.epoch)).JudgeRepositories(ctx, r.Claim, related...)
 	if err != nil || judged.IsMoving(*r) {
 		return false, err
 	}

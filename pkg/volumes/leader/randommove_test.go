@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
@@ -50,7 +50,7 @@ func TestMoveCopiesRandomChanges(t *testing.T) {
 				}
 			})
 			w.lead(fencing.Epoch{})
-			moved := make(chan volumes.Result, 1)
+			moved := make(chan planning.Result, 1)
 			background(t, func(ctx context.Context) error { moved <- w.Move(ctx, "shop/data", "server", nil); return nil })
 			select {
 			case <-firstPassDone:

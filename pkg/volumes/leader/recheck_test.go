@@ -8,8 +8,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -43,7 +43,7 @@ func TestBackupsOnLateDiskAreFoundAgain(t *testing.T) {
 	w.expectProblems()
 
 	mountLate()
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "newer")
 }
 
@@ -53,9 +53,9 @@ func TestRestoreChecksDamageBeforeItTakesOlderBackup(t *testing.T) {
 	aside := w.dir.Path + "/pack"
 	must(t, err, os.Rename(packs[0], aside))
 	_, err = w.Verify(t.Context(), []string{"second"}, false, nil)
-	must(t, err, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, err, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "older")
 
-	must(t, os.Rename(aside, packs[0]), w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, os.Rename(aside, packs[0]), w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "newer")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -141,7 +142,7 @@ func (r recovery) submitOne(ctx context.Context, v volumes.Volume, all []copies.
 	if err != nil || inThisEpoch {
 		return err // submitted before, or the user was faster
 	}
-	t, err := r.TransferOf(ctx, v)
+	t, err := planning.For(r.Cluster).TransferOf(ctx, v)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 )
 
 const (
@@ -33,7 +34,7 @@ const (
 type recreatedClaims struct {
 	*controller
 	// known keeps a problem while the node with the data is silent.
-	known *volumes.Memory
+	known *retention.Memory
 	// silencePause is the time until the next search. It grows while a node is silent, and is otherwise zero.
 	silencePause time.Duration
 }
@@ -87,7 +88,7 @@ func (r *recreatedClaims) report(ctx context.Context) (time.Duration, error) {
 		problems = append(problems, recreatedProblem(formers))
 	}
 	health.Report(ctx, health.VolumeRecreated, errors.Join(problems...))
-	if err := r.ForgetSpent(ctx, found); err != nil {
+	if err := retention.For(r.Cluster).ForgetSpent(ctx, found); err != nil {
 		return 0, err
 	}
 	r.silencePause = min(max(2*r.silencePause, recreatedSettle), 5*upkeepEvery)

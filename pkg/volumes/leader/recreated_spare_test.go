@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -50,7 +51,7 @@ func TestClaimThatComesBackEmptyIsReportedWithTheSourceOfItsMove(t *testing.T) {
 	if !strings.Contains(remedy, "kelp volume undelete shop/data --id "+entry.ID) {
 		t.Fatalf("the remedy is %q", remedy)
 	}
-	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data", ID: entry.ID}, nil).Err)
+	must(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data", ID: entry.ID}, nil).Err)
 	w.expect("data", "agent", "orders")
 	w.expectRecreated(w.newLeaderOfRecreated(), "")
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -38,7 +40,7 @@ func (w *world) install(node, content string, ago time.Duration) (prune func()) 
 
 // newLeaderOfRecreated returns the memory of a leader that has just been elected.
 func (w *world) newLeaderOfRecreated() *recreatedClaims {
-	return &recreatedClaims{controller: newController(w.Cluster, w.dir, fencing.Epoch{}), known: new(volumes.Memory)}
+	return &recreatedClaims{controller: newController(w.Cluster, w.dir, fencing.Epoch{}), known: new(retention.Memory)}
 }
 
 // expectRecreated checks that a leader warns of shop/data with a text, or of nothing if that is empty. It returns
@@ -105,7 +107,7 @@ func TestClaimThatComesBackEmptyKeepsItsDataUntilUndelete(t *testing.T) {
 	if command == nil {
 		t.Fatalf("the remedy is %q", remedy)
 	}
-	must(t, w.Undelete(ctx, volumes.UndeleteRequest{Claim: command[1], ID: command[2]}, nil).Err)
+	must(t, w.Undelete(ctx, planning.UndeleteRequest{Claim: command[1], ID: command[2]}, nil).Err)
 	w.expect("data", "agent", "orders")
 	w.expectRecreated(leader, "")
 }
@@ -123,10 +125,10 @@ func TestUndeleteOfLaterDataLeavesWarning(t *testing.T) {
 		t.Errorf("the remedy %q does not propose the newest data", remedy)
 	}
 
-	must(t, w.Undelete(ctx, volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Undelete(ctx, planning.UndeleteRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "second installation")
 	w.expectRecreated(w.newLeaderOfRecreated(), "in the trash of node agent")
-	must(t, w.Undelete(ctx, volumes.UndeleteRequest{Claim: "shop/data", ID: oldest.ID}, nil).Err)
+	must(t, w.Undelete(ctx, planning.UndeleteRequest{Claim: "shop/data", ID: oldest.ID}, nil).Err)
 	w.expect("data", "agent", "orders")
 	w.expectRecreated(w.newLeaderOfRecreated(), "")
 }
@@ -148,7 +150,7 @@ func TestBackupOfRecreatedClaimOutlastsItsEntry(t *testing.T) {
 	if !strings.Contains(remedy, "kelp volume restore shop/data --snapshot last;") {
 		t.Fatalf("the remedy is %q", remedy)
 	}
-	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "last"}, nil).Err)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data", Snapshot: "last"}, nil).Err)
 	w.expect("data", "agent", "orders")
 	w.expectRecreated(w.newLeaderOfRecreated(), "")
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 )
 
 // oldLeader has the cluster state and the repositories of a release. Each of its claims has a marked
@@ -129,7 +130,7 @@ func TestMarkedBackupsOfEveryReleaseAreKept(t *testing.T) {
 func TestMarkedBackupsOfEveryReleaseExpireOnceAccepted(t *testing.T) {
 	eachOldLeader(t, func(l oldLeader) {
 		for _, claim := range markedClaims {
-			must(l.t, l.AcceptLoss(l.t.Context(), claim))
+			must(l.t, retention.For(l.Cluster).AcceptLoss(l.t.Context(), claim))
 		}
 		l.expireSets()
 		l.expectBackups(1)

@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // declareLost switches a machine off, and does to its Node what kelp node lost does.
@@ -35,7 +36,7 @@ func TestLostNodeKeepsDataOfRestoredVolumes(t *testing.T) {
 	expectError(t, all["server"][0].Err, "on server itself")
 
 	w.declareLost("agent")
-	plans, err := w.PlanRescue(t.Context(), volumes.RescueRequest{Lost: "agent", Node: "server"})
+	plans, err := w.PlanRescue(t.Context(), planning.RescueRequest{Lost: "agent", Node: "server"})
 	must(t, err)
 	restore := func() error { return w.Rescue(t.Context(), slices.Clone(plans[:1]), nil)[0].Err }
 	must(t, restore())
@@ -53,6 +54,6 @@ func TestLostNodeKeepsDataOfRestoredVolumes(t *testing.T) {
 	if trash, err := w.ListTrash(t.Context()); err != nil || len(trash.Entries) != 1 || !trash.Entries[0].Expires.IsZero() {
 		t.Fatalf("the trash is %+v: %v", trash, err)
 	}
-	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "newer")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
@@ -26,7 +27,7 @@ func (p *reviewPass) bindTo(ctx context.Context, v volumes.Volume, next copies.C
 	if err := state.Put(ctx, p.Documents, volumes.ReviewDocument, p.Review); err != nil {
 		return err
 	}
-	t, err := p.TransferOf(ctx, v)
+	t, err := planning.For(p.Cluster).TransferOf(ctx, v)
 	if err != nil {
 		return err
 	}
@@ -82,7 +83,7 @@ func (p *reviewPass) keepDirectory(ctx context.Context, v volumes.Volume, c copi
 	if op.ID != p.last[name].ID {
 		return errors.New("the claim has got another operation")
 	}
-	return p.KeepRival(ctx, p.found, v, c)
+	return planning.For(p.Cluster).KeepRival(ctx, p.found, v, c)
 }
 
 // divergedBackup returns the problem of a backup from which the volume does not descend.

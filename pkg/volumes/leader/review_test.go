@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -33,7 +33,7 @@ func (s *site) expectWarningOn(node string, records int) {
 		s.t.Fatalf("node %s warns of %v, want one entry; %v", node, entries, err)
 	}
 	expectText(s.t, standby.Diverged(node, entries[0]).Cause, "since the restore of the cluster")
-	must(s.t, s.Undelete(s.t.Context(), volumes.UndeleteRequest{Claim: "shop/db", ID: entries[0].ID}, nil).Err)
+	must(s.t, s.Undelete(s.t.Context(), planning.UndeleteRequest{Claim: "shop/db", ID: entries[0].ID}, nil).Err)
 	s.expectRecords("shop/db", node, records)
 }
 

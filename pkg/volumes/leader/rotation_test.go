@@ -12,7 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -33,7 +33,7 @@ func TestVolumeIsRestoredAfterRotationOfCAs(t *testing.T) {
 	restore := func() {
 		t.Helper()
 		w.write(dir, "damaged")
-		must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+		must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 		w.expect("data", "agent", "precious")
 	}
 

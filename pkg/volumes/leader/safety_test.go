@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -92,7 +93,7 @@ func TestBackupContainsMappedWritesAfterFreeze(t *testing.T) {
 	copy(page, "cccc")
 	must(t, w.api.CoreV1().Pods("shop").Delete(t.Context(), "db", metav1.DeleteOptions{}))
 	w.backUp("idle", 1)
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err)
 	w.expect("copy", "agent", "cccc")
 }
 

@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // listFates returns the copies of a kind as kelp volume list shows them. A node limits the result to its copies.
-func (s *site) listFates(ctx context.Context, kind copies.Kind, node string) (listed []volumes.Copy) {
+func (s *site) listFates(ctx context.Context, kind copies.Kind, node string) (listed []volumelist.Copy) {
 	for _, claim := range sequenceClaims {
-		all, _, err := s.InEpoch(s.epoch).Copies(ctx, claim)
+		all, _, err := volumelist.For(s.InEpoch(s.epoch)).Copies(ctx, claim)
 		must(s.t, err)
 		for _, c := range all {
 			if c.Kind == kind && (node == "" || c.Node == node) {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"os"
 
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/node"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 var importFiles = action{forms: []string{"import the files of CLAIM and a new record with --replace"}, run: func(ctx context.Context, s *site, next step) effect {
@@ -19,7 +19,7 @@ var importFiles = action{forms: []string{"import the files of CLAIM and a new re
 	s.addRecord(next.claim, dir)
 	source, err := node.DirectorySource(ctx, dir, s.dir.Path)
 	must(s.t, err)
-	s.report(s.Import(ctx, volumes.ImportRequest{Claim: next.claim, Replace: true, Send: source.Send}, s.show))
+	s.report(s.Import(ctx, planning.ImportRequest{Claim: next.claim, Replace: true, Send: source.Send}, s.show))
 	return effect{}
 }}
 

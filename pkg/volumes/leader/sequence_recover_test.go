@@ -14,9 +14,10 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
-func (s *site) report(results ...volumes.Result) {
+func (s *site) report(results ...planning.Result) {
 	for _, r := range results {
 		s.say(r.Claim, r.Note, r.Err)
 	}
@@ -37,7 +38,7 @@ var restoreVolume = action{
 	isCommand: true,
 	run: func(ctx context.Context, s *site, next step) effect {
 		s.createNamespace(next.namespace())
-		r := volumes.RestoreRequest{Claim: next.claim}
+		r := planning.RestoreRequest{Claim: next.claim}
 		switch next.variant {
 		case 1:
 			r.Snapshot = s.snapshotOf(next).set
@@ -54,7 +55,7 @@ var undelete = action{
 	isCommand: true,
 	run: func(ctx context.Context, s *site, next step) effect {
 		s.createNamespace(next.namespace())
-		r := volumes.UndeleteRequest{Claim: next.claim}
+		r := planning.UndeleteRequest{Claim: next.claim}
 		if next.variant == 1 {
 			r.Prefer = copies.PreferNewest
 		}
@@ -113,7 +114,7 @@ var declareLost = action{
 		s.switchOff(s.lost)
 		s.markAsLost(s.lost)
 		e := effect{isCommand: true, recovers: s.claimsOn(s.lost), takesNewest: next.variant != 2}
-		r := volumes.RescueRequest{Lost: s.lost}
+		r := planning.RescueRequest{Lost: s.lost}
 		switch {
 		case next.variant == 1 && s.isUp(next.node):
 			r.Node = next.node
@@ -142,7 +143,7 @@ var evict = action{forms: []string{"evict the node of CLAIM, and kelp volume res
 		s.givenUp[node] = true
 		s.evict(node)
 	}
-	results, err := s.RestoreLost(ctx, volumes.RescueRequest{}, s.show)
+	results, err := s.RestoreLost(ctx, planning.RescueRequest{}, s.show)
 	s.say(err)
 	s.report(results...)
 	return e

@@ -13,9 +13,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -75,10 +75,10 @@ func (s *site) finish(next step, ended func() bool) violation {
 func (s *site) rescue(name string) violation {
 	s.markAsLost(name)
 	var ended atomic.Bool
-	var results []volumes.Result
+	var results []planning.Result
 	stop := background(s.t, func(ctx context.Context) error {
 		defer ended.Store(true)
-		plans, err := s.PlanRescue(ctx, volumes.RescueRequest{Lost: name})
+		plans, err := s.PlanRescue(ctx, planning.RescueRequest{Lost: name})
 		s.say(err)
 		results = s.Rescue(ctx, plans, s.show)
 		return nil
@@ -87,7 +87,7 @@ func (s *site) rescue(name string) violation {
 	hangs := !ended.Load()
 	stop()
 	s.report(results...)
-	if hangs || slices.ContainsFunc(results, func(r volumes.Result) bool { return errors.As(r.Err, new(operation.BusyError)) }) {
+	if hangs || slices.ContainsFunc(results, func(r planning.Result) bool { return errors.As(r.Err, new(operation.BusyError)) }) {
 		return violation{"an operation blocks kelp node lost", fmt.Sprint(stuck)}
 	}
 	return violation{}

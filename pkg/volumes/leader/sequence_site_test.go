@@ -20,8 +20,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // A disk has room for a few volumes, each of which starts with the ballast.
@@ -72,7 +72,7 @@ type site struct {
 	// delay is how far the clock of the review is ahead.
 	delay time.Duration
 	// listedFates has the copies as kelp volume list has shown them before the current step let time pass.
-	listedFates []volumes.Copy
+	listedFates []volumelist.Copy
 
 	// requests counts the requests for jobs that wait for their response.
 	requests atomic.Int64

@@ -10,10 +10,10 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // liveStandby stands in the place of a reason for a standby copy that is not in the trash.
@@ -67,14 +67,14 @@ var replaceStandby = action{
 }
 
 // listedStandbys returns what kelp volume list says about the standby of each claim.
-func (s *site) listedStandbys() map[string]volumes.StandbyStatus {
+func (s *site) listedStandbys() map[string]volumelist.StandbyStatus {
 	if s.layout != threeServers {
 		return nil
 	}
 	list, err := s.List(s.t.Context(), config.Snapshots{})
 	must(s.t, err)
 	s.Measure(s.t.Context(), list)
-	found := map[string]volumes.StandbyStatus{}
+	found := map[string]volumelist.StandbyStatus{}
 	for _, v := range list {
 		if v.Standby != nil {
 			found[v.Claim] = *v.Standby

@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -200,7 +201,7 @@ var emptyTrash = action{
 		if next.variant == 0 {
 			return s.expire(ctx, next.node)
 		}
-		trash, err := s.InEpoch(s.epoch).ListTrash(ctx)
+		trash, err := retention.For(s.InEpoch(s.epoch)).ListTrash(ctx)
 		must(s.t, err)
 		if next.variant == 1 {
 			isSpared := func(d volumes.Deleted) bool { return !d.Fate.Ends() }
@@ -230,7 +231,7 @@ func (s *site) expire(ctx context.Context, nodes ...string) effect {
 func (s *site) sweep(ctx context.Context, name string, keep time.Duration) error {
 	sweeper := s.machines[name].Sweeper(keep)
 	sweeper.Ask = func(ctx context.Context, q volumedir.Question) (volumedir.Answer, error) {
-		return s.InEpoch(s.epoch).AnswerNode(ctx, name, q, 0)
+		return retention.For(s.InEpoch(s.epoch)).AnswerNode(ctx, name, q, 0)
 	}
 	return sweeper.Sweep(ctx)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -25,7 +25,7 @@ func newWorldWithDeadSaver(t *testing.T) *world {
 
 func TestBackupsInSharedDirectoryOutliveTheirServer(t *testing.T) {
 	w := newWorldWithDeadSaver(t)
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err)
 	must(t, results[0].Err)
 	w.expect("data", "server", "precious")
@@ -38,7 +38,7 @@ func TestServerThatLacksABackupDoesNotTakeOverItsRepository(t *testing.T) {
 		t.Fatalf("the repository has the backups %q: %v", files, err)
 	}
 	must(t, os.Remove(files[0]))
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err)
 	expectError(t, results[0].Err, "on server removed")
 	if server := w.onlyRepository().Location.Server; server != "removed" {

@@ -8,10 +8,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 	"github.com/kelp-project/kelp/tests/need"
@@ -75,7 +75,7 @@ func TestStandbyCopyBeatsEarlierBackupThatItsDiskHasNotRecorded(t *testing.T) {
 	w.write(dir, "later")
 	w.copyToStandby()
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	w.expect("data", "server", "later")
 }
@@ -105,7 +105,7 @@ func TestRestoreReleasesNoDivergedBackupThroughSourceOfMove(t *testing.T) {
 	must(t, w.Move(t.Context(), "shop/data", "agent", nil).Err)
 	goBack()
 	w.backUp("wednesday", 1)
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", Snapshot: "monday", Prefer: copies.PreferBackup}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", Snapshot: "monday", Prefer: copies.PreferBackup}, nil).Err)
 	w.backUp("thursday", 1)
 	w.expireSets("monday", "tuesday", "wednesday")
 	w.expectBackups("data", "thursday", "tuesday")
@@ -127,7 +127,7 @@ func TestRemovedServerReleasesOnlyItsOwnBackups(t *testing.T) {
 				must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
 			} else {
 				w.evict("agent")
-				results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+				results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 				must(t, err, results[0].Err)
 			}
 			w.backUp("thursday", 1)

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -36,11 +37,11 @@ func (w *world) changeBackups(change func(*repository.Backup)) {
 }
 
 func (w *world) restoreNewest() {
-	must(w.t, w.Restore(w.t.Context(), volumes.RestoreRequest{Claim: "shop/data", Prefer: copies.PreferNewest}, nil).Err)
+	must(w.t, w.Restore(w.t.Context(), planning.RestoreRequest{Claim: "shop/data", Prefer: copies.PreferNewest}, nil).Err)
 }
 
 func (w *world) restoreSet(name string) {
-	must(w.t, w.Restore(w.t.Context(), volumes.RestoreRequest{Claim: "shop/data", Snapshot: name}, nil).Err)
+	must(w.t, w.Restore(w.t.Context(), planning.RestoreRequest{Claim: "shop/data", Snapshot: name}, nil).Err)
 }
 
 // expireSets deletes sets as the retention of snapshots does, and waits for the prune.
@@ -103,7 +104,7 @@ func TestOtherCommandsDoNotReleaseDivergedBackup(t *testing.T) {
 	w := newRevertedWorld(t)
 	must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
 	w.restoreSet("thursday")
-	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data"}, nil).Err)
 	w.backUp("friday", 1)
 	w.deleteClaim("data", w.expect("data", "server", "monday"))
 	w.expireSets("thursday", "friday")
@@ -141,7 +142,7 @@ func TestIdleStandbyCopyGetsStampOfBackup(t *testing.T) {
 	w.copyToStandby()
 	w.redateBackups(time.Now())
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	if results[0].From != copies.Standby {
 		t.Errorf("the claim has got the %s", results[0].From)
@@ -166,7 +167,7 @@ func TestBackupBeatsStaleStandbyCopyWhateverTheDates(t *testing.T) {
 	w.backUp("set", 1)
 	w.redateBackups(time.Now().AddDate(-1, 0, 0))
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	w.expect("data", "server", "last")
 }
@@ -189,7 +190,7 @@ func TestStandbyCopyFromDuringUploadBeatsBackup(t *testing.T) {
 	})
 	w.backUp("set", 1)
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	w.expect("data", "server", "later")
 }

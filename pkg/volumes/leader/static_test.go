@@ -11,8 +11,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -42,15 +42,15 @@ func TestStaticVolumeIsRestoredOnlyIntoEmptyDirectory(t *testing.T) {
 	w.backUp("first", 1)
 
 	w.write(dir, "new")
-	expectError(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/photos"}, nil).Err, "is not empty")
+	expectError(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/photos"}, nil).Err, "is not empty")
 	expectError(t, w.Move(t.Context(), "shop/photos", "server", nil).Err, "does not move static volumes")
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/photos", To: "shop/copy", Node: "server"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/photos", To: "shop/copy", Node: "server"}, nil).Err)
 	w.expect("copy", "server", "old")
 	expectContent(t, dir+"/file", "new")
 
 	must(t, os.RemoveAll(dir))
 	w.evict("agent")
-	results, err := w.RestoreLost(t.Context(), volumes.RescueRequest{}, nil)
+	results, err := w.RestoreLost(t.Context(), planning.RescueRequest{}, nil)
 	must(t, err, results[0].Err)
 	if got := describe(t, dir); got != want {
 		t.Errorf("the restored volume has\n%s\nwant\n%s", got, want)

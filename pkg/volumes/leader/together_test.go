@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // siteWithTwoClaims has a Deployment that mounts shop/db and shop/files. Both are on the agent, and backed up.
@@ -40,14 +40,14 @@ func TestRecoveredClaimJoinsOtherClaimOfItsPod(t *testing.T) {
 	s, _ := siteWithTwoClaims(t)
 	expectText(t, s.play(step{action: move, node: "other"}), "kelp volume move shop/files other")
 	s.play(step{action: move, claim: "shop/files", node: "other"})
-	must(t, s.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/db"}, nil).Err)
+	must(t, s.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/db"}, nil).Err)
 	s.expectBothOn("other")
 
 	s.remove("shop/db")
-	must(t, s.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/db"}, nil).Err)
+	must(t, s.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/db"}, nil).Err)
 	s.expectBothOn("other")
 
-	must(t, s.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/db", Node: "server"}, nil).Err)
+	must(t, s.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/db", Node: "server"}, nil).Err)
 	s.expectBothOn("server")
 }
 
@@ -55,7 +55,7 @@ func TestClaimsOfLostNodeMeetIfRestoredOneByOne(t *testing.T) {
 	s, _ := siteWithTwoClaims(t)
 	s.declareLost("agent")
 	for _, claim := range []string{"shop/db", "shop/files"} {
-		must(t, s.Restore(t.Context(), volumes.RestoreRequest{Claim: claim}, nil).Err)
+		must(t, s.Restore(t.Context(), planning.RestoreRequest{Claim: claim}, nil).Err)
 	}
 	s.expectBothOn("other")
 }
@@ -65,7 +65,7 @@ func TestLeaderMovesClaimOfInterruptedCommand(t *testing.T) {
 	s.play(step{action: deleteClaim}, step{action: move, claim: "shop/files", node: "other"})
 	s.stopLeader()
 	interrupt := background(t, func(ctx context.Context) error {
-		s.Undelete(ctx, volumes.UndeleteRequest{Claim: "shop/db"}, nil)
+		s.Undelete(ctx, planning.UndeleteRequest{Claim: "shop/db"}, nil)
 		return nil
 	})
 	must(t, poll.Until(t.Context(), time.Minute, func(ctx context.Context) error {

@@ -17,9 +17,9 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -122,7 +122,7 @@ func TestBackupPruneAndRestoreSurviveNewLeaderAtEachStep(t *testing.T) {
 	w.settle()
 	expectFiles(t, w.dir.Path+"/volumes/*/snapshots/*", 1)
 	w.write(dir, "third")
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "second")
 	expectFiles(t, filepath.Dir(dir)+"/*", 4)
 	w.expectTrash("replaced on agent: third")

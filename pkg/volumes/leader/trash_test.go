@@ -19,14 +19,15 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
 // expectTrash checks the entries of all nodes, the oldest first, as "REASON on NODE: CONTENT".
-func (w *world) expectTrash(want ...string) volumes.Trash {
+func (w *world) expectTrash(want ...string) retention.Trash {
 	w.t.Helper()
 	trash, err := w.ListTrash(w.t.Context())
 	must(w.t, append(trash.Unknown, err)...)
@@ -55,21 +56,21 @@ func TestUndeleteSurvivesNewLeaderAtEachStep(t *testing.T) {
 	w.deleteClaim("data", w.provision("data", "agent", "orders"))
 	w.expectTrash("deleted on agent: orders")
 	w.leadWithCrashes(func(operation.Step) {})
-	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data"}, nil).Err)
 	dir := w.expect("data", "agent", "orders")
 	w.expectTrash()
 
 	// The application has created the claim again, on another node.
 	w.deleteClaim("data", dir)
 	w.provision("data", "server", "empty")
-	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err)
+	must(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data"}, nil).Err)
 	w.expect("data", "agent", "orders")
 	trash := w.expectTrash("replaced on server: empty")
 
-	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data", ID: trash.Entries[0].ID, To: "shop/copy"}, nil).Err)
+	must(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data", ID: trash.Entries[0].ID, To: "shop/copy"}, nil).Err)
 	w.expect("copy", "server", "empty")
 	w.expect("data", "agent", "orders")
-	expectError(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err, "the trash has no data of it")
+	expectError(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data"}, nil).Err, "the trash has no data of it")
 }
 
 func TestDeclinedOrFailedUndeleteKeepsEntry(t *testing.T) {
@@ -77,13 +78,13 @@ func TestDeclinedOrFailedUndeleteKeepsEntry(t *testing.T) {
 	w.deleteClaim("data", w.provision("data", "agent", "orders"))
 	w.provision("data", "server", "current")
 	w.lead(fencing.Epoch{})
-	no := volumes.Questions{Confirm: func(p []volumes.Plan) error { return fmt.Errorf("declined for %s on %s", p[0].Claim, p[0].Replaces) }}
-	expectError(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data", Questions: no}, nil).Err, "declined for shop/data on server")
+	no := planning.Questions{Confirm: func(p []planning.Plan) error { return fmt.Errorf("declined for %s on %s", p[0].Claim, p[0].Replaces) }}
+	expectError(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data", Questions: no}, nil).Err, "declined for shop/data on server")
 
 	w.api.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, errors.New("the API is down")
 	})
-	expectError(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: "shop/data"}, nil).Err, "the API is down")
+	expectError(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: "shop/data"}, nil).Err, "the API is down")
 	w.expect("data", "server", "current")
 	trash := w.expectTrash("deleted on agent: orders")
 	must(t, w.Purge(t.Context(), trash.Entries))

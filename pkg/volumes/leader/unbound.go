@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -78,7 +79,7 @@ func (r recovery) submitInto(ctx context.Context, claim *corev1.PersistentVolume
 	volume := claim.Spec.VolumeName
 	t := operation.Transfer{
 		Claim: choice.Taken.Claim, Volume: volume, Directory: volumedir.Name(volume, claim.Namespace, claim.Name),
-		Shape: volumes.ShapeFor(choice.Taken), IfMissing: true,
+		Shape: planning.ShapeFor(choice.Taken), IfMissing: true,
 	}
 	t.Target = t.Shape.Node
 	t.Take(choice)

@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -41,7 +42,9 @@ func (u *upkeep) run(ctx context.Context) error {
 	})
 	loops.Go(func() error { return poll.Loop{Every: upkeepEvery, Changed: u.changed}.Run(ctx, u.reportProblems) })
 	loops.Go(func() error {
-		follow := func(ctx context.Context) error { return u.FollowRecoveries(ctx, u.epoch.ID, time.Now()) }
+		follow := func(ctx context.Context) error {
+			return planning.For(u.Cluster).FollowRecoveries(ctx, u.epoch.ID, time.Now())
+		}
 		return poll.Loop{Every: upkeepEvery, Warning: "failed to move volumes after their recovery"}.Run(ctx, follow)
 	})
 	loops.Go(func() error { return poll.Loop{Every: upkeepEvery}.Run(ctx, u.findMissing) })

@@ -13,8 +13,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
 
@@ -64,7 +64,7 @@ func TestBackupDoesNotBuildOnMissingData(t *testing.T) {
 	must(t, os.Remove(pack))
 	w.backUp("fourth", 1)
 	w.expectProblems("warning volume-backup-damaged")
-	must(t, w.Restore(t.Context(), volumes.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err)
 	w.expect("copy", "agent", content)
 }
 
@@ -93,7 +93,7 @@ func TestScheduledCheckFindsChangedByte(t *testing.T) {
 	w.expectProblems()
 
 	flip()
-	expectError(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data"}, nil).Err, "verification failed")
+	expectError(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data"}, nil).Err, "verification failed")
 	w.expectProblems("error volume-backup-damaged")
 }
 
@@ -131,7 +131,7 @@ func TestLastFullBackupOfWipedVolumeStays(t *testing.T) {
 	must(t, w.Forget(ctx, "full"), w.Forget(ctx, "wiped"))
 	w.settle()
 	w.expectProblems("warning volume-shrank")
-	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "full"}, nil).Err)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data", Snapshot: "full"}, nil).Err)
 	w.expectProblems()
 	w.backUp("back", 1)
 	w.expectProblems()
@@ -152,7 +152,7 @@ func TestSecondWipeAfterRestoreOfLastFullBackupIsReported(t *testing.T) {
 	w.backUp("full", 1)
 	w.write(dir, "")
 	w.backUp("wiped", 1)
-	must(t, w.Restore(ctx, volumes.RestoreRequest{Claim: "shop/data", Snapshot: "full"}, nil).Err)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data", Snapshot: "full"}, nil).Err)
 	must(t, w.Forget(ctx, "full"))
 	w.settle()
 	w.expectProblems()

@@ -19,6 +19,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -34,7 +36,7 @@ func (w *world) applyAgain() *corev1.PersistentVolumeClaim {
 
 // admit asks as the provisioner of a leader that has just been elected.
 func (w *world) admit(claim *corev1.PersistentVolumeClaim) error {
-	return w.Admit(w.t.Context(), claim, new(volumes.Memory))
+	return w.Admit(w.t.Context(), claim, new(retention.Memory))
 }
 
 // newWorldWithWaitingClaim has a claim whose former data is in the trash of the agent.
@@ -74,7 +76,7 @@ func TestWaitingClaimGetsItsDataWithCommandOfItsEvent(t *testing.T) {
 		}
 	}
 	w.mu.Unlock()
-	must(t, w.Undelete(t.Context(), volumes.UndeleteRequest{Claim: command[1], ID: command[2]}, nil).Err)
+	must(t, w.Undelete(t.Context(), planning.UndeleteRequest{Claim: command[1], ID: command[2]}, nil).Err)
 	w.expect("data", "agent", "orders")
 	w.expectRecreated(w.newLeaderOfRecreated(), "")
 }
@@ -121,7 +123,7 @@ func TestImportFillsWaitingClaimAndIsNoTrial(t *testing.T) {
 	w, claim := newWorldWithWaitingClaim(t)
 	must(t, w.api.Tracker().Add(&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "local-path"}, Provisioner: volumedir.Provisioner}))
 	broken := func(context.Context, io.Writer, progress.Func) error { return io.ErrUnexpectedEOF }
-	expectError(t, w.Import(t.Context(), volumes.ImportRequest{Claim: "shop/data", Send: broken}, nil).Err, "EOF")
+	expectError(t, w.Import(t.Context(), planning.ImportRequest{Claim: "shop/data", Send: broken}, nil).Err, "EOF")
 	w.settle()
 	expectError(t, w.admit(claim), "waits for its former data")
 

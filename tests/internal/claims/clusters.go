@@ -40,7 +40,7 @@ var clusters = []Claim{
 	},
 	{Name: "TestPodsOfDeadNodeAreReplaced", Packages: []string{"pkg/cluster/failover"}},
 	{Name: "TestNoFalseAlarms", Packages: []string{"pkg/node/peers", "pkg/cluster/failover"}},
-	{Name: "TestNodeLost", Packages: []string{"pkg/admin/lost", "pkg/cluster/machines", "pkg/volumes"}},
+	{Name: "TestNodeLost", Packages: []string{"pkg/admin/lost", "pkg/cluster/machines", "pkg/volumes", "pkg/volumes/planning"}},
 	{
 		Name: "TestChaos",
 		Packages: []string{

@@ -4,7 +4,7 @@ package claims
 var volumes = []Claim{
 	{
 		Name:     "TestVolumeKeepsDataAfterPodDeletion",
-		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir", "pkg/volumes/copies"},
+		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir", "pkg/volumes/copies", "pkg/volumes/retention"},
 		Files:    []string{"manifests/local-storage.yaml"},
 	},
 	{
@@ -21,7 +21,7 @@ var volumes = []Claim{
 			"pkg/controlplane/apiserver/admission_writers_limits.go",
 		},
 	},
-	{Name: "TestVolumeIsImportedSharedAndGrown", Packages: []string{"pkg/volumes", "pkg/volumes/provision", "pkg/volumes/node"}},
+	{Name: "TestVolumeIsImportedSharedAndGrown", Packages: []string{"pkg/volumes", "pkg/volumes/planning", "pkg/volumes/provision", "pkg/volumes/node"}},
 	{
 		Name:     "TestVolumeFollowsDataDirectory",
 		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir"},
@@ -34,7 +34,7 @@ var volumes = []Claim{
 			"pkg/volumes/restic", "pkg/volumes/volumedir", "pkg/volumes/internal/confined",
 			"pkg/volumes/internal/freezer", "pkg/volumes/internal/hook", "pkg/volumes/internal/job",
 			"pkg/volumes/internal/operation", "pkg/volumes/internal/shadow", "pkg/volumes/internal/together",
-			"pkg/volumes/internal/descent",
+			"pkg/volumes/internal/descent", "pkg/volumes/planning", "pkg/volumes/retention", "pkg/volumes/volumelist",
 		},
 		Files: []string{"scripts/restic"},
 	},

@@ -11,8 +11,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 const (
@@ -64,7 +64,7 @@ func (g namesByFate) lines() (lines []string) {
 
 // backupAges describes the newest copies of a node's volumes, the oldest first.
 func backupAges(e evidence.Evidence, node string) []string {
-	list := slices.SortedFunc(slices.Values(e.Failover.Volumes[node]), func(a, b volumes.Rescue) int {
+	list := slices.SortedFunc(slices.Values(e.Failover.Volumes[node]), func(a, b planning.Rescue) int {
 		return cmp.Or(a.Copy.Time.Compare(b.Copy.Time), cmp.Compare(a.Name(), b.Name()))
 	})
 	var saved []string

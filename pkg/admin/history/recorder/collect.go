@@ -27,6 +27,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 const (
@@ -155,8 +156,8 @@ func (r *Recorder) askMeters(ctx context.Context, machines evidence.Machines) ma
 	})
 }
 
-func (r *Recorder) measureLags(ctx context.Context, list []volumes.Status) {
-	if !slices.ContainsFunc(list, func(s volumes.Status) bool { return s.Standby != nil }) {
+func (r *Recorder) measureLags(ctx context.Context, list []volumelist.Status) {
+	if !slices.ContainsFunc(list, func(s volumelist.Status) bool { return s.Standby != nil }) {
 		return
 	}
 	cluster, err := volumes.Open(r.Config())
@@ -164,7 +165,7 @@ func (r *Recorder) measureLags(ctx context.Context, list []volumes.Status) {
 		return // the lags have a gap
 	}
 	defer cluster.Close()
-	cluster.MeasureLags(ctx, list)
+	volumelist.For(cluster).MeasureLags(ctx, list)
 }
 
 // addDataChanges adds the restores of volumes and of the cluster to an input.

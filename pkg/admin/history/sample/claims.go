@@ -8,11 +8,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 func (p *pass) addClaims() {
-	statuses := map[string]volumes.Status{}
+	statuses := map[string]volumelist.Status{}
 	for _, s := range p.Volumes.List {
 		statuses[s.Claim] = s
 	}
@@ -30,7 +30,7 @@ func (p *pass) addClaims() {
 	}
 }
 
-func (p *pass) addClaim(t period.Thing, cell *record.Cell, s volumes.Status) {
+func (p *pass) addClaim(t period.Thing, cell *record.Cell, s volumelist.Status) {
 	c := period.Claim{Thing: t, Node: s.Node}
 	if _, static := s.Static(); static && s.Used >= 0 { // only its backups measure it
 		cell.Size = kibibytes(s.Used)

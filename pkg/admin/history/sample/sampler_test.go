@@ -22,8 +22,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/host/disks"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 var (
@@ -190,7 +190,7 @@ func TestEachBackupOfAVolumeIsOneEvent(t *testing.T) {
 	var events []period.Event
 	line, _ := timeline.Resume(nil, true, noon)
 	for _, hour := range []string{"10", "10", "11"} {
-		var s volumes.Status
+		var s volumelist.Status
 		if err := json.Unmarshal([]byte(`{"time": "2026-03-02T`+hour+`:00:00Z"}`), &s.Last); err != nil {
 			t.Fatal(err)
 		}

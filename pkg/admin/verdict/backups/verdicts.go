@@ -9,7 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // KindSnapshots is the kind of the verdict about the snapshots of all servers.
@@ -45,7 +45,7 @@ func Judge(e evidence.Evidence, reported []finding.Finding) (list verdict.List) 
 		delete(byClaim, s.Claim)
 	}
 	for _, claim := range slices.Sorted(maps.Keys(byClaim)) { // backups outlast their claims
-		list = append(list, judgeClaim(volumes.Status{Claim: claim}, byClaim[claim]))
+		list = append(list, judgeClaim(volumelist.Status{Claim: claim}, byClaim[claim]))
 	}
 	return list
 }
@@ -70,7 +70,7 @@ func judgeSnapshots(e evidence.Evidence, v verdict.Verdict) verdict.Verdict {
 	return v
 }
 
-func judgeClaim(s volumes.Status, reported []finding.Finding) verdict.Verdict {
+func judgeClaim(s volumelist.Status, reported []finding.Finding) verdict.Verdict {
 	v := verdict.Verdict{Category: verdict.Backup, Kind: "PersistentVolumeClaim", Findings: reported, Summary: "with backup problems"}
 	v.Namespace, v.Name, _ = strings.Cut(s.Claim, "/")
 	if s.Unprotected != "" && !hasCode(reported, health.VolumeBackupFailed, health.VolumeBackupDamaged) { // the leader is late, or hangs

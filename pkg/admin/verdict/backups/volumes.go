@@ -11,9 +11,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // CheckVolumeBackups reports volumes that are lost, have no recent backup, or have outgrown their claim.
@@ -28,7 +28,7 @@ func CheckVolumeBackups(e evidence.Evidence) (list []finding.Finding) {
 			list = append(list, f.WithCode(verdict.ClusterProblem))
 		}
 	}
-	backsUp := e.Config.Snapshots.Volumes || slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Last != nil })
+	backsUp := e.Config.Snapshots.Volumes || slices.ContainsFunc(e.Volumes.List, func(s volumelist.Status) bool { return s.Last != nil })
 	for _, s := range e.Volumes.List {
 		if backsUp && s.Omitted != "" && !s.Excluded {
 			namespace, claim, _ := strings.Cut(s.Claim, "/")
@@ -45,7 +45,7 @@ func CheckVolumeBackups(e evidence.Evidence) (list []finding.Finding) {
 	return list
 }
 
-func checkVolume(s volumes.Status) (list []finding.Finding) {
+func checkVolume(s volumelist.Status) (list []finding.Finding) {
 	name := "the volume of PersistentVolumeClaim " + s.Claim
 	_, static := s.Static() // Check reports the others if they are missing
 	switch {
@@ -77,7 +77,7 @@ func checkVolume(s volumes.Status) (list []finding.Finding) {
 
 // checkLostVolume reports a volume whose node has left the cluster. It offers to delete the claim only if
 // a search has found no copy.
-func checkLostVolume(name string, s volumes.Status) finding.Finding {
+func checkLostVolume(name string, s volumelist.Status) finding.Finding {
 	text := name + " is on node " + s.Node + ", which has left the cluster"
 	switch {
 	case s.Newest != nil:

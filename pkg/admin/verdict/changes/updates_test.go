@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 const (
@@ -205,7 +206,7 @@ func (s *shop) addBackups() {
 	source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}
 	s.deployment("db").Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: source}}
 	s.Cluster.Claims = []corev1.PersistentVolumeClaim{{ObjectMeta: installed("data")}}
-	s.Volumes.List = []volumes.Status{{Claim: "shop/data", Backups: []volumes.Backup{
+	s.Volumes.List = []volumelist.Status{{Claim: "shop/data", Backups: []volumes.Backup{
 		{Set: "after", Time: ago(time.Minute).Time}, {Set: "before", Time: ago(11 * time.Minute).Time}, {Set: "older", Time: ago(21 * time.Minute).Time},
 	}}}
 }
@@ -228,10 +229,10 @@ func TestClaimsOfOneBackupAreRestoredTogetherWithoutOtherApplications(t *testing
 	spec := &s.deployment("db").Spec.Template.Spec
 	spec.Volumes = append(spec.Volumes, corev1.Volume{Name: "logs", VolumeSource: source})
 	s.Cluster.Claims = append(s.Cluster.Claims, corev1.PersistentVolumeClaim{ObjectMeta: installed("logs")})
-	s.Volumes.List = append(s.Volumes.List, volumes.Status{Claim: "shop/logs", Backups: s.Volumes.List[0].Backups})
+	s.Volumes.List = append(s.Volumes.List, volumelist.Status{Claim: "shop/logs", Backups: s.Volumes.List[0].Backups})
 	s.update("web", "kubectl-set", 4*time.Minute, newImage)
 	s.deletePod("web-1")
-	s.Volumes.List = append(s.Volumes.List, volumes.Status{Claim: "shop/other", Backups: s.Volumes.List[0].Backups})
+	s.Volumes.List = append(s.Volumes.List, volumelist.Status{Claim: "shop/other", Backups: s.Volumes.List[0].Backups})
 	if got := s.diagnose(web); !strings.HasSuffix(got, "kelp volume restore shop/data shop/logs --snapshot before") {
 		t.Errorf("got %s", got)
 	}

@@ -12,12 +12,13 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // Failover is what depends on each machine. The maps are by node.
 type Failover struct {
 	Pods    map[string][]PlacedPod
-	Volumes map[string][]volumes.Rescue
+	Volumes map[string][]planning.Rescue
 	// Silent are the machines that have stopped responding. Most servers have seen that of the dead ones.
 	Silent, Dead map[string]bool
 	Err          error
@@ -39,7 +40,7 @@ func observeFailover(ctx context.Context, cfg config.Config, c objects.Cluster) 
 		notReady[c.Nodes[i].Name] = !nodefacts.Ready(&c.Nodes[i])
 	}
 	running.Go(func() {
-		f.Volumes, f.Err = cluster.Rescues(ctx, func(node string) bool { return notReady[node] }, volumes.Search{Timeout: dialTimeout})
+		f.Volumes, f.Err = planning.For(cluster).Rescues(ctx, func(node string) bool { return notReady[node] }, volumes.Search{Timeout: dialTimeout})
 	})
 	survey, _ := reach.Survey(ctx, cfg, cluster.Documents) // without it, heartbeats show an outage
 	for _, n := range c.Nodes {

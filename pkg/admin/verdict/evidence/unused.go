@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
 )
 
 // UnusedAfter is how long nothing must have used data before the doctor names it.
@@ -42,7 +43,7 @@ func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept)
 	defer documents.Close()
 	var listing sync.WaitGroup
 	listing.Go(func() { k.UnusedImages, _ = imagestore.Unused(ctx, documents, cluster.Kube, now.Add(-UnusedAfter)) })
-	judged, _ := cluster.JudgeCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout})
+	judged, _ := retention.For(cluster).JudgeCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout})
 	listing.Wait()
 	k.Recreated = judged.Recreated()
 	k.Trash = judged.Trash().Entries

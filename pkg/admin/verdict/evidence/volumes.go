@@ -13,11 +13,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // Volumes are the local volumes of the cluster, with their sizes and backups.
 type Volumes struct {
-	List   []volumes.Status
+	List   []volumelist.Status
 	Restic map[string]string // why a node cannot run restic
 	Unused []copies.Copy     // that can have writes which the volumes lack
 	Err    string
@@ -36,10 +37,10 @@ func listVolumes(ctx context.Context, cfg config.Config) (v Volumes) {
 		return Volumes{Err: err.Error()}
 	}
 	defer cluster.Close()
-	v.List, err = cluster.ListIfUsed(ctx, cfg.Snapshots)
+	v.List, err = volumelist.For(cluster).ListIfUsed(ctx, cfg.Snapshots)
 	v.InUse = len(v.List) > 0
 	if err == nil && !v.InUse {
-		v.List, err = cluster.List(ctx, cfg.Snapshots)
+		v.List, err = volumelist.For(cluster).List(ctx, cfg.Snapshots)
 	}
 	if err == nil {
 		v.StandbysJudged, err = standbysJudged(ctx, cluster, v.List)
@@ -48,7 +49,7 @@ func listVolumes(ctx context.Context, cfg config.Config) (v Volumes) {
 		return Volumes{Err: err.Error()}
 	}
 	if v.InUse {
-		v.Running, _ = cluster.RunningBackup(ctx) // the verdicts hold without it
+		v.Running, _ = volumelist.For(cluster).RunningBackup(ctx) // the verdicts hold without it
 	}
 	return v
 }
@@ -62,7 +63,7 @@ func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.Persist
 	cluster, err := volumes.Open(cfg)
 	if err == nil {
 		defer cluster.Close()
-		v.List, err = cluster.List(ctx, cfg.Snapshots)
+		v.List, err = volumelist.For(cluster).List(ctx, cfg.Snapshots)
 	}
 	if err == nil {
 		v.StandbysJudged, err = standbysJudged(ctx, cluster, v.List)
@@ -71,8 +72,8 @@ func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.Persist
 		return Volumes{Err: err.Error()}
 	}
 	var searching sync.WaitGroup
-	searching.Go(func() { v.Unused, _ = cluster.UnusedCopies(ctx) }) // other checks report nodes and the API
-	v.Restic = cluster.Measure(ctx, v.List)
+	searching.Go(func() { v.Unused, _ = volumelist.For(cluster).UnusedCopies(ctx) }) // other checks report nodes and the API
+	v.Restic = volumelist.For(cluster).Measure(ctx, v.List)
 	searching.Wait()
 	return v
 }
@@ -114,8 +115,8 @@ func lacksISCSI() bool {
 	})
 }
 
-func standbysJudged(ctx context.Context, cluster *volumes.Cluster, list []volumes.Status) (map[string]time.Time, error) {
-	if !slices.ContainsFunc(list, func(s volumes.Status) bool { return s.Standby != nil }) {
+func standbysJudged(ctx context.Context, cluster *volumes.Cluster, list []volumelist.Status) (map[string]time.Time, error) {
+	if !slices.ContainsFunc(list, func(s volumelist.Status) bool { return s.Standby != nil }) {
 		return nil, nil
 	}
 	verdicts, err := cluster.Standbys.Verdicts(ctx)

@@ -12,7 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // reported returns what a machine says about itself.
@@ -93,7 +93,7 @@ func OfListedVolume(e evidence.Evidence, code health.Code, claim string) bool {
 	if code == health.VolumeRecreated {
 		return e.Kept.WarnsOfFormerData(claim)
 	}
-	return slices.ContainsFunc(e.Volumes.List, func(s volumes.Status) bool {
+	return slices.ContainsFunc(e.Volumes.List, func(s volumelist.Status) bool {
 		isHidden := code == health.VolumeHidden && s.Hidden != nil
 		hasBadBackup := s.Unprotected != "" || s.FreezeFailed()
 		lacksBackup := code == health.VolumeBackupFailed && hasBadBackup

@@ -13,9 +13,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // Check compares the directories of local volumes with the PersistentVolumes.
@@ -153,8 +153,8 @@ func otherDirectories(disk evidence.Storage, claim string, missing volumedir.Vol
 // a bare mount point fills the wrong disk, and the next mount hides it.
 func missingVolume(e evidence.Evidence, disk evidence.Storage, claim string, v volumedir.Volume) finding.Finding {
 	node := disk.Node
-	var status volumes.Status
-	if i := slices.IndexFunc(e.Volumes.List, func(s volumes.Status) bool { return s.Claim == claim }); i >= 0 {
+	var status volumelist.Status
+	if i := slices.IndexFunc(e.Volumes.List, func(s volumelist.Status) bool { return s.Claim == claim }); i >= 0 {
 		status = e.Volumes.List[i]
 	}
 	accept := suggest.Command("touch", volumedir.Marker(v.Path))

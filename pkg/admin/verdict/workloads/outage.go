@@ -11,7 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 )
 
 // PodsDown is the fact that the pods of the owner of p do not work.
@@ -30,7 +30,7 @@ func needsPaths(e evidence.Evidence, p *corev1.Pod) []finding.Fact {
 func checkStranded(e evidence.Evidence, p *corev1.Pod) (_ finding.Finding, found bool) {
 	for i := range e.Cluster.Nodes {
 		n := &e.Cluster.Nodes[i]
-		if evidence.IsDown(e, n) && slices.ContainsFunc(e.Failover.Volumes[n.Name], func(r volumes.Rescue) bool { return evidence.UsedBy(p, r.Claim) }) {
+		if evidence.IsDown(e, n) && slices.ContainsFunc(e.Failover.Volumes[n.Name], func(r planning.Rescue) bool { return evidence.UsedBy(p, r.Claim) }) {
 			return finding.NewProblem(finding.SubjectPods, evidence.PodName(p)+" is Pending: its volume is on node "+n.Name, "that node is unreachable", suggest.DeclareLost(n.Name)).Follows(finding.NodeDown(n.Name)), true
 		}
 	}
