@@ -76,19 +76,22 @@ func snapshotForPrevious(t *testing.T, s *scenario.Server) string {
 	return saved.Name
 }
 
-// checkWayBack takes a stopped server back to the last release with a snapshot, as docs/recover.md describes it.
+// checkWayBack takes a server back to the last release with a snapshot, as docs/recover.md describes it.
 func checkWayBack(t *testing.T, s *scenario.Server, data oldData, snapshot string) {
 	t.Helper()
 	if !strings.HasPrefix(snapshot, "before-upgrade-") {
 		t.Fatalf("the upgrade has saved the snapshot %q", snapshot)
 	}
 	const moved = "/var/lib/kelp-moved"
+	killAll(t, s)
 	s.MustShell(t, "mkdir "+moved+"; cd "+scenario.DataDir+"; mv server agent "+moved)
 	t.Log(s.MustShell(t, "kelp.previous snapshot restore --token-file="+moved+"/server/token "+moved+"/server/snapshots/"+snapshot))
 	s.MustShell(t, "install -D -t "+scenario.ManifestsDir+" "+moved+"/server/manifests/app.yaml")
+	s.MustShell(t, "if [ -d "+moved+"/server/images ]; then cp -a "+moved+"/server/images "+scenario.DataDir+"/server/; fi")
 	replaceKelp(t, s, oldKelp)
 	s.MustStartKelp(t)
 	checkRunning(t, oldKelp, s)
+	s.AwaitComponent(t, "containerd")
 	awaitFormat(t, s, lastRelease.format)
 	data.checkObjects(t, s)
 	s.AwaitOutput(t, "kelp kubectl get namespace "+newNamespace+" --ignore-not-found", "")

@@ -88,6 +88,12 @@ func checkRunning(t *testing.T, binary string, machines ...*scenario.Server) {
 	}
 }
 
+// killAll stops kelp and its pods with the script of the installed version.
+func killAll(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	s.MustShell(t, "dir=$(mktemp -d); kelp packaging $dir; sh $dir/kelp-killall.sh")
+}
+
 // replaceKelp stops kelp and replaces its binary, as a package does.
 func replaceKelp(t *testing.T, s *scenario.Server, with string) {
 	t.Helper()

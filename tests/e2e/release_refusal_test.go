@@ -50,7 +50,7 @@ func TestReleaseBeforeFormat7IsRefused(t *testing.T) {
 	data.check(t, one, "refused")
 
 	for _, s := range slices.Backward(all) { // the leader is the last
-		s.MustShell(t, "mkdir /root/old; kelp packaging /root/old; sh /root/old/kelp-killall.sh")
+		killAll(t, s)
 		replaceKelp(t, s, newKelp)
 	}
 	for _, s := range servers {
