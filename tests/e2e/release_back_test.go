@@ -17,6 +17,8 @@ import (
 const (
 	// newNamespace is created after the upgrade.
 	newNamespace = "new"
+	// movedDir gets the data of this version on the way back.
+	movedDir = "/var/lib/kelp-moved"
 	// printTrialSecret prints what the new version has stored before it was rolled back.
 	printTrialSecret = "kelp kubectl get secret on-trial -o jsonpath={.data.password} | base64 -d"
 )
@@ -82,12 +84,11 @@ func checkWayBack(t *testing.T, s *scenario.Server, data oldData, snapshot strin
 	if !strings.HasPrefix(snapshot, "before-upgrade-") {
 		t.Fatalf("the upgrade has saved the snapshot %q", snapshot)
 	}
-	const moved = "/var/lib/kelp-moved"
 	killAll(t, s)
-	s.MustShell(t, "mkdir "+moved+"; cd "+scenario.DataDir+"; mv server agent "+moved)
-	t.Log(s.MustShell(t, "kelp.previous snapshot restore --token-file="+moved+"/server/token "+moved+"/server/snapshots/"+snapshot))
-	s.MustShell(t, "install -D -t "+scenario.ManifestsDir+" "+moved+"/server/manifests/app.yaml")
-	s.MustShell(t, "if [ -d "+moved+"/server/images ]; then cp -a "+moved+"/server/images "+scenario.DataDir+"/server/; fi")
+	s.MustShell(t, "mkdir "+movedDir+"; cd "+scenario.DataDir+"; mv server agent "+movedDir)
+	t.Log(s.MustShell(t, "kelp.previous snapshot restore --token-file="+movedDir+"/server/token "+movedDir+"/server/snapshots/"+snapshot))
+	s.MustShell(t, "install -D -t "+scenario.ManifestsDir+" "+movedDir+"/server/manifests/app.yaml")
+	s.MustShell(t, "if [ -d "+movedDir+"/server/images ]; then cp -a "+movedDir+"/server/images "+scenario.DataDir+"/server/; fi")
 	replaceKelp(t, s, oldKelp)
 	s.MustStartKelp(t)
 	checkRunning(t, oldKelp, s)
@@ -95,4 +96,19 @@ func checkWayBack(t *testing.T, s *scenario.Server, data oldData, snapshot strin
 	awaitFormat(t, s, lastRelease.format)
 	data.checkObjects(t, s)
 	s.AwaitOutput(t, "kelp kubectl get namespace "+newNamespace+" --ignore-not-found", "")
+}
+
+// checkWayBackOfAgent lets an upgraded agent join a server that has returned to the last release. It keeps its name
+// and its volume.
+func checkWayBackOfAgent(t *testing.T, s, agent *scenario.Server) {
+	t.Helper()
+	killAll(t, agent)
+	written := agent.MustShell(t, "cat "+volumePattern("old/disk-"+agent.Name)+"/file")
+	agent.MustShell(t, "mkdir "+movedDir+"; mv "+scenario.DataDir+"/agent "+movedDir+"; rm /etc/kelp/identity.json")
+	replaceKelp(t, agent, oldKelp)
+	agent.MustWriteFile(t, scenario.ConfigFile, scenario.AgentConfig(s, s.MustShell(t, "kelp token create --for="+agent.Name)))
+	agent.MustStartKelp(t)
+	checkRunning(t, oldKelp, agent)
+	s.AwaitNode(t, agent.Name, scenario.Joined)
+	s.AwaitOutputWithin(t, 2*scenario.Ready, "kelp kubectl -n old exec user-"+agent.Name+" -- cat /data/file", written)
 }

@@ -67,6 +67,7 @@ func TestReleaseWithSQLiteIsUpgraded(t *testing.T) {
 		s.AwaitOutput(t, printTrialSecret, "trial")
 		s.AwaitOutputWithin(t, 2*scenario.Ready, "kelp kubectl -n old exec user-"+s.Name+" -- cat /data/file", "precious")
 		checkVersion(t, s, s, oldImage, "Always", "old")
+		checkWayBackOfAgent(t, s, agent)
 	})
 }
 
