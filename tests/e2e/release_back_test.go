@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -22,6 +21,20 @@ const (
 	// printTrialSecret prints what the new version has stored before it was rolled back.
 	printTrialSecret = "kelp kubectl get secret on-trial -o jsonpath={.data.password} | base64 -d"
 )
+
+// A package replaces the binary, so this version saves the snapshot before-upgrade. The last release restores it.
+func TestReleaseRestoresSnapshotOfUpgradeByPackage(t *testing.T) {
+	scenario.NeedHosts(t, 1)
+	s := lastRelease.boot(t, "packaged", "server", withoutGateway)
+	s.MustStartKelp(t)
+	storeObjects(t, s)
+	data := oldData{ca: serverCAOf(t, s)}
+	replaceKelp(t, s, newKelp)
+	s.MustStartKelp(t)
+	awaitMigrated(t, s)
+	s.MakeNamespace(t, newNamespace)
+	checkWayBack(t, s, data)
+}
 
 // killNewVersion kills kelp if it runs the binary on trial. It succeeds when a rollback has removed that binary.
 const killNewVersion = `pid=$(systemctl show --value -p MainPID kelp)
@@ -67,26 +80,14 @@ func checkRollbackIsRefused(t *testing.T, s *scenario.Server) {
 	}
 }
 
-// snapshotForPrevious returns the name of the snapshot before-upgrade that the first start of this version has
-// saved. An upgrade by package has no other.
-func snapshotForPrevious(t *testing.T, s *scenario.Server) string {
+// checkWayBack takes a server back to the last release with its newest snapshot before-upgrade, as docs/recover.md
+// describes it.
+func checkWayBack(t *testing.T, s *scenario.Server, data oldData) {
 	t.Helper()
-	var saved struct{ Name string }
-	if err := json.Unmarshal([]byte(s.MustShell(t, "cat "+scenario.DataDir+"/upgrade/snapshot.json")), &saved); err != nil {
-		t.Fatal(err)
-	}
-	return saved.Name
-}
-
-// checkWayBack takes a server back to the last release with a snapshot, as docs/recover.md describes it.
-func checkWayBack(t *testing.T, s *scenario.Server, data oldData, snapshot string) {
-	t.Helper()
-	if !strings.HasPrefix(snapshot, "before-upgrade-") {
-		t.Fatalf("the upgrade has saved the snapshot %q", snapshot)
-	}
+	snapshot := s.MustShell(t, "cd "+scenario.SnapshotsDir+"; printf '%s\\n' before-upgrade-*.zst | tail -n 1")
 	killAll(t, s)
 	s.MustShell(t, "mkdir "+movedDir+"; cd "+scenario.DataDir+"; mv server agent "+movedDir)
-	t.Log(s.MustShell(t, "kelp.previous snapshot restore --token-file="+movedDir+"/server/token "+movedDir+"/server/snapshots/"+snapshot))
+	t.Log(s.MustShell(t, oldKelp+" snapshot restore --token-file="+movedDir+"/server/token "+movedDir+"/server/snapshots/"+snapshot))
 	s.MustShell(t, "install -D -t "+scenario.ManifestsDir+" "+movedDir+"/server/manifests/app.yaml")
 	s.MustShell(t, "if [ -d "+movedDir+"/server/images ]; then cp -a "+movedDir+"/server/images "+scenario.DataDir+"/server/; fi")
 	replaceKelp(t, s, oldKelp)

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -32,10 +31,8 @@ func TestReleaseWithSQLiteIsUpgraded(t *testing.T) {
 
 	checkFailedStartRollsBack(t, s, data)
 	work.checkCopying(t, "rolled-back")
-	out, _ := s.Upgrade(t, "-o", "json", newKelp)
-	var upgrade outcome
-	if err := json.Unmarshal([]byte(out.Stdout), &upgrade); err != nil || out.Code != 0 {
-		t.Fatalf("kelp upgrade: %+v, %v", out, err)
+	if out, _ := s.Upgrade(t, newKelp); out.Code != 0 {
+		t.Fatalf("kelp upgrade: %+v", out)
 	}
 	work.failAnotherJob(t)
 	work.checkCopying(t, "server-upgraded")
@@ -63,7 +60,7 @@ func TestReleaseWithSQLiteIsUpgraded(t *testing.T) {
 	agent.MustStopKelp(t)
 	t.Run("an old snapshot restores", func(t *testing.T) { checkOldSnapshot(t, s, data) })
 	t.Run("the last release restores its own snapshot", func(t *testing.T) {
-		checkWayBack(t, s, data, upgrade.Snapshot)
+		checkWayBack(t, s, data)
 		s.AwaitOutput(t, printTrialSecret, "trial")
 		s.AwaitOutputWithin(t, 2*scenario.Ready, "kelp kubectl -n old exec user-"+s.Name+" -- cat /data/file", "precious")
 		checkVersion(t, s, s, oldImage, "Always", "old")
@@ -158,11 +155,11 @@ func TestReleaseWithEtcdIsUpgraded(t *testing.T) {
 	work.checkFailover(t)
 	checkAlertEnded()
 
-	t.Run("the last release restores the snapshot that this version has saved for it", func(t *testing.T) {
+	t.Run("the last release restores its own snapshot", func(t *testing.T) {
 		scenario.Destroy(t, agent)
 		for _, s := range servers {
 			s.MustStopKelp(t)
 		}
-		checkWayBack(t, one, data, snapshotForPrevious(t, one))
+		checkWayBack(t, one, data)
 	})
 }

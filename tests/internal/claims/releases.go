@@ -114,6 +114,7 @@ var releases = []Claim{
 		Packages: []string{"pkg/upgrade/formats", "pkg/upgrade/formats/formatstest", "pkg/pki/format1", "pkg/host/datadir"},
 		Command:  "make test-upgrades",
 	},
+	{Name: "TestReleaseRestoresSnapshotOfUpgradeByPackage", Packages: []string{"pkg/backup/save"}, Command: "make test-upgrades"},
 	{Name: "TestReleaseBeforeFormat7IsRefused", Packages: []string{"pkg/upgrade/formats"}, Command: "make test-upgrades"},
 	{
 		Name:     "TestReleaseSharesPodsWithThisVersion",
