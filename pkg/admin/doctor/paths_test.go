@@ -30,6 +30,7 @@ func TestSourceRangesCloseTheNodePortUnlessAnotherBalancerServesIt(t *testing.T)
 	t.Parallel()
 	s := corev1.Service{Spec: corev1.ServiceSpec{ClusterIPs: []string{"10.43.0.5"}, Ports: []corev1.ServicePort{{Port: 5432, NodePort: 30432, Protocol: "TCP"}}}}
 	s.Namespace, s.Name, s.Status.LoadBalancer.Ingress = "shop", "db", []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}}
+	s.Spec.Type = corev1.ServiceTypeLoadBalancer
 	want := []string{"5432/tcp: Service shop/db", "30432/tcp: node port of Service shop/db"}
 	for i, c := range []struct{ ranges, disabled []string }{{}, {[]string{"10.0.0.0/8"}, []string{"servicelb"}}, {ranges: []string{"10.0.0.0/8"}}} {
 		var e evidence.Evidence
