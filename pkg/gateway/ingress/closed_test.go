@@ -86,16 +86,17 @@ func TestLimitsOfAccessAreNotLostSilently(t *testing.T) {
 	}.run(t)
 }
 
-// The source is pkg/middlewares/customerrors of Traefik. The pages come from authService.
+// The source is pkg/middlewares/customerrors of Traefik.
 func TestErrorPages(t *testing.T) {
 	const login = "forwardAuth: {address: 'http://auth.test'}"
 	with := func(spec string) string {
-		return ingressWith("traefik", "t/router.middlewares: 'pages, login'") + middleware("pages", "errors: {"+spec+"}") + middleware("login", login)
+		return ingressWith("traefik", "t/router.middlewares: 'pages, login'") + middleware("pages", "errors: {"+spec+"}") + middleware("login", login) +
+			"\n---\n{apiVersion: v1, kind: Service, metadata: {name: pages}, spec: {ports: [{port: 8080}]}}"
 	}
 	const service = "service: {name: pages, port: 8080}, "
 	behaviors{
 		"a page keeps the status": {with(service + "status: ['403', 500-599], query: '/{status}.html'"), `
-			POST /a | Answer: 502 | Range: bytes=1- => status 502 | auth got GET a.test/502.html$ | Remote-Asked: GET http://pages.default.svc:8080/502.html | !> Range | !auth.test
+			POST /a | Answer: 502 | Range: bytes=1- => status 502 | pages got GET a.test/502.html$ | !> Range | !auth.test
 			GET /a => status 401 | auth got GET auth.test/$ | !.html
 			GET /a | Cookie: user=ann => status 200 | web got`},
 		"it leads to a login, as in the guide of oauth2-proxy": {with(service + "status: [401-403], statusRewrites: {'401': 302, '500': 200}, query: '/in?rd={url}&was={originalStatus}'"), `

@@ -21,8 +21,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-// site serves manifests with the code of the gateway pods. The Services web and api respond with what
-// they receive, and so does each authentication service, see authService.
+// site serves manifests with the code of the gateway pods. The Services web, api and pages respond with
+// what they receive, and so does each authentication service, see authService.
 type site struct {
 	*testing.T
 	table    *table.Table
@@ -73,9 +73,12 @@ func podCompiler(t *testing.T) *rule.Compiler {
 	}
 	c := &rule.Compiler{Services: backend.NewServices(), Clients: clients, Mirrors: rule.NewMirrors()}
 	c.AuthTransport = func(*routing.BackendTLS) (http.RoundTripper, error) { return authService{}, nil }
-	for _, name := range []string{"web", "api"} {
+	for _, name := range []string{"web", "api", "pages"} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("X-Powered-By", "pod")
+			if name == "pages" {
+				w.Header().Set("Location", "/login")
+			}
 			describe(w, name, r)
 		}))
 		t.Cleanup(server.Close)
