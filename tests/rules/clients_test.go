@@ -77,7 +77,6 @@ func TestOnePackageCallsOtherMachines(t *testing.T) {
 func TestOnePackageRunsPrograms(t *testing.T) {
 	t.Parallel()
 	onlyIn(t, "pkg/internal/child", regexp.MustCompile(`^(CommandContext|Pdeathsig)$`), "a command must end with its context, and report what it has printed", map[string]string{
-		"pkg/cli/config_edit.go":          "the editor uses the terminal",
 		"pkg/internal/nettest/isolate.go": "only for tests",
 	})
 }

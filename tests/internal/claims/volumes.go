@@ -4,18 +4,16 @@ package claims
 var volumes = []Claim{
 	{
 		Name:     "TestVolumeKeepsDataAfterPodDeletion",
-		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir", "pkg/volumes/copies", "pkg/volumes/retention"},
+		Packages: []string{"pkg/volumes/provision", "pkg/volumes/volumedir", "pkg/volumes/copies", "pkg/volumes/retention", "pkg/volumes/volumelist"},
 		Files:    []string{"manifests/local-storage.yaml"},
 	},
 	{
-		Name: "TestPodWaitsForThePreviousWriter",
-		Files: []string{
-			"pkg/node/kubelet/volumes_wait.go", "pkg/node/kubelet/volumes_writers.go",
-			"pkg/controlplane/apiserver/admission_writers_pods.go",
-		},
+		Name:     "TestPodWaitsForThePreviousWriter",
+		Packages: []string{"pkg/node/kubelet", "pkg/controlplane/apiserver", "pkg/internal/podclaims"},
 	},
 	{
-		Name: "TestUpdatesAndDeletionsLoseNoConfirmedWrite",
+		Name:     "TestUpdatesAndDeletionsLoseNoConfirmedWrite",
+		Packages: []string{"pkg/internal/podclaims"},
 		Files: []string{
 			"pkg/node/kubelet/volumes_writers.go", "pkg/controlplane/apiserver/admission_writers.go",
 			"pkg/controlplane/apiserver/admission_writers_limits.go",

@@ -763,7 +763,7 @@
 - level: warning
   subject: manifests
   text: 'objects with data are orphaned: they are no longer in the manifest db.yaml on server "server-1"'
-  cause: 'kept for the data of bound claims: Namespace shop, PersistentVolumeClaim shop/db'
+  cause: 'kept for the data of bound claims: <Namespace shop, PersistentVolumeClaim shop/db>'
   next:
   - to manage the objects again, put them back into a manifest
   - 'to delete them, with the data of their claims: kelp addon delete db.server-1.orphaned'
