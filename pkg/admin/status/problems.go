@@ -121,7 +121,7 @@ func (c Cluster) printProblems(t printable.Table) {
 		}
 	}
 	for _, v := range c.Verdicts.Of(verdict.Workload) { // kelp itself holds these, so it says why
-		if len(v.Findings) > 0 && strings.HasSuffix(v.Findings[0].Cause, workloadverdicts.WaitsForWriter) {
+		if len(v.Findings) > 0 && strings.Contains(v.Findings[0].Cause, workloadverdicts.WaitsForWriter) {
 			rows = append(rows, []string{string(v.Findings[0].Level), v.Findings[0].Cause})
 		}
 	}
