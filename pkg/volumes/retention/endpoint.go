@@ -28,7 +28,7 @@ func (c Keeper) AnswerNode(ctx context.Context, node string, q volumedir.Questio
 	if err != nil {
 		return volumedir.Answer{}, err
 	}
-	addQuestion(found, node, q)
+	addQuestion(&found, node, q)
 	judged, err := c.Judge(ctx, found, timeout)
 	if err != nil {
 		return volumedir.Answer{}, err
@@ -119,7 +119,7 @@ func forFormat7(fate volumedir.Fate) answerOfFormat7 {
 }
 
 // addQuestion adds what a node says about its own trash: the exact ages, and the entries that it has not listed in time.
-func addQuestion(f volumes.Found, name string, q volumedir.Question) {
+func addQuestion(f *volumes.Found, name string, q volumedir.Question) {
 	node := f.Facts.Nodes[name]
 	for _, e := range q.Entries {
 		i := slices.IndexFunc(node.Trash, func(d volumes.Deleted) bool { return d.ID == e.ID })
