@@ -83,7 +83,8 @@ func isForeign(o metav1.Object, of Addon) bool {
 		if entry.Manager == fieldManager {
 			return false
 		}
-		if entry.Subresource == "" {
+		// The API server invents this manager when kelp applies an object without fields again, such as a Namespace.
+		if entry.Subresource == "" && entry.Manager != "before-first-apply" {
 			hasOtherManager = true
 		}
 	}
