@@ -67,7 +67,7 @@ type cluster interface {
 	delete(ctx context.Context, r Ref, of Addon) error
 	// holders returns the objects whose deletion would delete a bound claim or its volume, without their
 	// API versions.
-	holders(ctx context.Context) (map[Ref]bool, error)
+	holders(ctx context.Context) (map[Ref]holder, error)
 	// addons returns the Addons of all servers by name. Recent changes of other servers can be
 	// missing. The error is NotFound if the CustomResourceDefinition does not exist.
 	addons(ctx context.Context) (map[string]Addon, error)

@@ -29,6 +29,8 @@ type fakeCluster struct {
 	edits    map[string]*edit  // by reference
 	err      error             // error of all methods for Addons
 	holding  []Ref             // result of holders
+	inputs   []Ref             // of each holder
+	releases string            // namespace of the release of each holder
 	unknown  error             // error of holders
 	largest  int               // maximum number of objects in an Addon, if it is not 0
 	crash    bool              // reportAddon fails
@@ -96,8 +98,12 @@ func (c *fakeCluster) delete(_ context.Context, r Ref, _ Addon) error {
 	return nil
 }
 
-func (c *fakeCluster) holders(context.Context) (map[Ref]bool, error) {
-	return objectsOf(c.holding), c.unknown
+func (c *fakeCluster) holders(context.Context) (map[Ref]holder, error) {
+	holders := map[Ref]holder{}
+	for r := range objectsOf(c.holding) {
+		holders[r] = holder{releaseNamespace: c.releases, inputs: c.inputs}
+	}
+	return holders, c.unknown
 }
 
 func (c *fakeCluster) addons(context.Context) (map[string]Addon, error) {

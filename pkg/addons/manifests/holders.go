@@ -31,6 +31,12 @@ const (
 	releaseNamespaceAnnotation = "meta.helm.sh/release-namespace"
 )
 
+// holder says what an object with data needs to run on unchanged. Only a HelmChart has these fields.
+type holder struct {
+	releaseNamespace string
+	inputs           []Ref
+}
+
 // holderSearch finds the holders: the bound claims, their PersistentVolumes, and each object that takes a holder with
 // it when it is deleted. That is its namespace, its owner, its HelmChart, or the definition of its kind.
 type holderSearch struct {
@@ -39,15 +45,15 @@ type holderSearch struct {
 	mapping func(kind schema.GroupKind, version string) (*meta.RESTMapping, error)
 
 	charts []apis.HelmChart
-	found  map[Ref]bool
+	found  map[Ref]holder
 }
 
-func (c *client) holders(ctx context.Context) (map[Ref]bool, error) {
+func (c *client) holders(ctx context.Context) (map[Ref]holder, error) {
 	search := holderSearch{kube: c.kube, dynamic: c.dynamic, mapping: c.mapping}
 	return search.run(ctx)
 }
 
-func (s *holderSearch) run(ctx context.Context) (map[Ref]bool, error) {
+func (s *holderSearch) run(ctx context.Context) (map[Ref]holder, error) {
 	list, err := s.kube.CoreV1().PersistentVolumeClaims("").List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("list claims: %w", err)
@@ -63,10 +69,10 @@ func (s *holderSearch) run(ctx context.Context) (map[Ref]bool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list StatefulSets: %w", err)
 	}
-	s.found = map[Ref]bool{}
+	s.found = map[Ref]holder{}
 	var next []Ref
 	for _, claim := range claims {
-		s.found[Ref{Kind: claimKind, Namespace: claim.Namespace, Name: claim.Name}] = true
+		s.found[Ref{Kind: claimKind, Namespace: claim.Namespace, Name: claim.Name}] = holder{}
 		next = append(next, Ref{Kind: volumeKind, Name: claim.Spec.VolumeName})
 		next = append(next, s.containersOf(&claim)...)
 		// A StatefulSet takes its claims with it only if it owns them. But its chart has their passwords, and
@@ -77,7 +83,54 @@ func (s *holderSearch) run(ctx context.Context) (map[Ref]bool, error) {
 			}
 		}
 	}
-	return s.found, s.add(ctx, next)
+	if err := s.add(ctx, next); err != nil {
+		return nil, err
+	}
+	return s.found, s.addInputs(ctx)
+}
+
+// addInputs records the inputs of the HelmCharts that were found. With other values, an upgrade of a release can delete
+// its claim.
+func (s *holderSearch) addInputs(ctx context.Context) error {
+	for _, chart := range s.charts {
+		if _, holds := s.found[refOfChart(chart)]; !holds {
+			continue
+		}
+		var config apis.HelmChartConfig
+		o, err := s.dynamic.Resource(apis.HelmChartConfigs).Namespace(chart.Namespace).Get(ctx, chart.Name, metav1.GetOptions{})
+		if err == nil {
+			config, err = apis.Decode[apis.HelmChartConfig](o)
+		}
+		if err != nil && !apierrors.IsNotFound(err) {
+			return fmt.Errorf("read the HelmChartConfig of %s: %w", refOfChart(chart), err)
+		}
+		s.found[refOfChart(chart)] = holder{releaseNamespace: installedIn(chart), inputs: inputsOf(chart, config)}
+	}
+	return nil
+}
+
+func inputsOf(chart apis.HelmChart, config apis.HelmChartConfig) []Ref {
+	inputs := []Ref{{Group: apis.HelmCharts.Group, Kind: apis.HelmChartConfigKind, Namespace: chart.Namespace, Name: chart.Name}}
+	add := func(kind string, to *apis.Reference) {
+		if to != nil {
+			inputs = append(inputs, Ref{Kind: kind, Namespace: chart.Namespace, Name: to.Name})
+		}
+	}
+	for _, values := range slices.Concat(chart.Spec.ValuesSecrets, config.Spec.ValuesSecrets) {
+		add("Secret", &apis.Reference{Name: values.Name})
+	}
+	add("Secret", chart.Spec.AuthSecret)
+	add("Secret", chart.Spec.DockerRegistrySecret)
+	add("ConfigMap", chart.Spec.RepoCAConfigMap)
+	return inputs
+}
+
+func refOfChart(chart apis.HelmChart) Ref {
+	return Ref{Group: apis.HelmCharts.Group, Kind: apis.HelmChartKind, Namespace: chart.Namespace, Name: chart.Name}
+}
+
+func installedIn(chart apis.HelmChart) string {
+	return cmp.Or(chart.Status.Namespace, chart.ReleaseNamespace())
 }
 
 // hasLastingData reports whether a claim is bound, unless it is being deleted or ends with its pod.
@@ -123,10 +176,10 @@ func (s *holderSearch) add(ctx context.Context, refs []Ref) error {
 		} else if r.Namespace == "" {
 			continue // such an owner is invalid, and Kubernetes deletes nothing for it
 		}
-		if s.found[objectOf(r)] {
+		if _, found := s.found[objectOf(r)]; found {
 			continue
 		}
-		s.found[objectOf(r)] = true
+		s.found[objectOf(r)] = holder{}
 		o, err := s.dynamic.Resource(mapping.Resource).Namespace(r.Namespace).Get(ctx, r.Name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) || apierrors.IsMethodNotSupported(err) {
 			continue
@@ -159,7 +212,7 @@ func (s *holderSearch) containersOf(o metav1.Object) (refs []Ref) {
 	}
 	for _, chart := range s.charts {
 		if isOfRelease(o, chart) {
-			refs = append(refs, Ref{Group: apis.HelmCharts.Group, Kind: apis.HelmChartKind, Namespace: chart.Namespace, Name: chart.Name})
+			refs = append(refs, refOfChart(chart))
 		}
 	}
 	return refs
@@ -172,7 +225,7 @@ func grantsAccess(kind schema.GroupKind) bool {
 // isOfRelease reports whether an object belongs to the release of a HelmChart. The annotations alone do not count in
 // another namespace, where a tenant can have set them.
 func isOfRelease(o metav1.Object, chart apis.HelmChart) bool {
-	namespace := cmp.Or(chart.Status.Namespace, chart.ReleaseNamespace())
+	namespace := installedIn(chart)
 	annotations := o.GetAnnotations()
 	if annotations[releaseNameAnnotation] != chart.Name || annotations[releaseNamespaceAnnotation] != namespace {
 		return false

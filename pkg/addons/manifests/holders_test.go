@@ -119,6 +119,25 @@ func TestHoldersAreAllThatTakeBoundClaimWithThem(t *testing.T) {
 	}
 }
 
+func TestChartWithDataNeedsItsValuesAndCredentials(t *testing.T) {
+	t.Parallel()
+	search, _ := searchIn(t,
+		boundClaim("annotations: {meta.helm.sh/release-name: db, meta.helm.sh/release-namespace: shop}"),
+		"helm.cattle.io/v1 HelmChart metadata: {namespace: charts, name: db}, spec: {targetNamespace: shop, valuesSecrets: [{name: a}], authSecret: {name: login}}",
+		"helm.cattle.io/v1 HelmChartConfig metadata: {namespace: charts, name: db}, spec: {valuesSecrets: [{name: b}]}")
+	found, err := search.run(t.Context())
+	must(t, err)
+	chart := found[Ref{Group: apis.HelmCharts.Group, Kind: apis.HelmChartKind, Namespace: "charts", Name: "db"}]
+	got := []string{chart.releaseNamespace}
+	for _, r := range chart.inputs {
+		got = append(got, r.String())
+	}
+	want := []string{"shop", "HelmChartConfig.helm.cattle.io charts/db", "Secret charts/a", "Secret charts/b", "Secret charts/login"}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
 func TestFailedLookupFailsSearchForHolders(t *testing.T) {
 	t.Parallel()
 	timeout := errors.New("timeout")

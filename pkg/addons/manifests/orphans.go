@@ -1,6 +1,7 @@
 package manifests
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/containerd/log"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/apis"
 )
@@ -32,7 +34,7 @@ func (r *Reconciler) spareData(ctx context.Context, of Addon, unused, wanted []R
 	for _, a := range addons {
 		maps.Copy(leaving, objectsOf(without(a.Objects, wanted)))
 	}
-	spared := withDataOf(unused, holders, leaving, !r.present[of.File])
+	spared := withDataOf(unused, holders, leaving, len(r.desired[of.Name]) == 0)
 	kept := Addon{Name: of.Name + apis.KeptDataSuffix, Server: of.Server, File: of.File}
 	if len(without(spared, addons[kept.Name].Objects)) == 0 {
 		return without(unused, spared), nil
@@ -45,26 +47,32 @@ func (r *Reconciler) spareData(ctx context.Context, of Addon, unused, wanted []R
 	return without(unused, spared), nil
 }
 
-// withDataOf returns the holders among the unused objects of a file, and what these need to run on unchanged. Leaving
-// are the objects that have left any file.
-func withDataOf(unused []Ref, holders, leaving map[Ref]bool, fileIsDeleted bool) (spared []Ref) {
-	mayRunPods := slices.ContainsFunc(unused, func(r Ref) bool {
-		return holders[objectOf(r)] && r.Kind != claimKind && r.Kind != volumeKind
-	})
-	for _, r := range unused {
-		keep := holders[objectOf(r)]
-		switch r.Kind {
-		case apis.HelmChartConfigKind: // with other values, an upgrade of the release can delete its claim
-			chart := Ref{Group: r.Group, Kind: apis.HelmChartKind, Namespace: r.Namespace, Name: r.Name}
-			keep = keep || holders[chart] && leaving[chart]
-		case "NetworkPolicy":
-			keep = keep || fileIsDeleted && mayRunPods
+// withDataOf returns the holders among the unused objects of a file, and what the holders that have left any file need
+// to run on unchanged. A NetworkPolicy that a person removes alone from a file is pruned, because it may allow access.
+func withDataOf(unused []Ref, holders map[Ref]holder, leaving map[Ref]bool, fileIsEmpty bool) []Ref {
+	ofThisFile, needed, protected := objectsOf(unused), map[Ref]bool{}, map[string]bool{}
+	for r, h := range holders {
+		if !leaving[r] {
+			continue
 		}
-		if keep {
-			spared = append(spared, r)
+		needed[r] = true
+		maps.Copy(needed, objectsOf(h.inputs))
+		if r.Kind != claimKind && r.Kind != volumeKind && (fileIsEmpty || ofThisFile[r]) {
+			protected[h.namespaceOfPods(r)] = true
 		}
 	}
-	return spared
+	return slices.DeleteFunc(slices.Clone(unused), func(r Ref) bool {
+		protects := r.Kind == "NetworkPolicy" && (protected[r.Namespace] || protected[metav1.NamespaceAll])
+		return !protects && !needed[objectOf(r)]
+	})
+}
+
+// namespaceOfPods returns where a holder can run pods. For a cluster-scoped owner or definition, that is any namespace.
+func (h holder) namespaceOfPods(r Ref) string {
+	if r.Kind == "Namespace" {
+		return r.Name
+	}
+	return cmp.Or(h.releaseNamespace, r.Namespace)
 }
 
 // reportKept writes an Addon for which keepsData is true, or deletes it if it has no objects.

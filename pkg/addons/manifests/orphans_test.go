@@ -122,6 +122,7 @@ func TestNothingIsPrunedWhileClaimsAreUnknown(t *testing.T) {
 func TestOrphanedChartKeepsItsValuesAndPolicies(t *testing.T) {
 	f := newFixture(t)
 	f.cluster.holding = []Ref{{Kind: "HelmChart", Namespace: "default", Name: "db"}}
+	f.cluster.inputs = []Ref{{Kind: "HelmChartConfig", Namespace: "default", Name: "db"}}
 	f.write("db.yaml", "HelmChart/db=1", "NetworkPolicy/db=1", "Ingress/db=1")
 	f.write("a-values.yaml", "HelmChartConfig/db=1")
 	f.pass()
@@ -135,6 +136,32 @@ func TestOrphanedChartKeepsItsValuesAndPolicies(t *testing.T) {
 	f.write("db.yaml")
 	f.pass()
 	f.wantObjects("HelmChart db=1", "HelmChartConfig db=1", "NetworkPolicy db=1")
+}
+
+func TestPoliciesOfOtherFilesStayWithOrphanedChart(t *testing.T) {
+	for name, c := range map[string]struct {
+		namespace string
+		left      []string // in the files of the policies
+		want      []string
+	}{
+		"emptied":              {"default", nil, []string{"HelmChart db=1", "NetworkPolicy after=1", "NetworkPolicy before=1"}},
+		"removed from a file":  {"default", []string{"ConfigMap/c=1"}, []string{"ConfigMap c=1", "HelmChart db=1"}},
+		"of another namespace": {"shop", nil, []string{"HelmChart db=1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			f.cluster.holding, f.cluster.releases = []Ref{{Kind: "HelmChart", Namespace: "default", Name: "db"}}, c.namespace
+			f.write("a.yaml", "NetworkPolicy/before=1")
+			f.write("db.yaml", "HelmChart/db=1")
+			f.write("z.yaml", "NetworkPolicy/after=1")
+			f.pass()
+			f.write("a.yaml", c.left...)
+			f.write("db.yaml")
+			f.write("z.yaml", c.left...)
+			f.pass()
+			f.wantObjects(c.want...)
+		})
+	}
 }
 
 // writeCopy writes the copy of a packaged manifest, as the leader did some hours ago.
