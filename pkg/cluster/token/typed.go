@@ -4,6 +4,7 @@ import (
 	"errors"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"github.com/kelp-project/kelp/pkg/internal/textfile"
 )
@@ -15,10 +16,14 @@ var embedded = regexp.MustCompile(`(?s)^.+` + version + `\.[0-9a-f]{64}\.`)
 // would otherwise count as a secret without a CA hash. Errors do not contain the text.
 func parseTyped(text string) (Token, error) {
 	text = strings.TrimSpace(text)
-	if err := textfile.CheckPasted(text); err != nil {
+	isEmbedded, checked := embedded.MatchString(text), text
+	if !isEmbedded { // a shell keeps typographic quotes, so they can be part of the secret that opens the snapshots
+		checked = strings.TrimLeftFunc(text, unicode.IsPunct)
+	}
+	if err := textfile.CheckPasted(checked); err != nil {
 		return Token{}, err
 	}
-	if embedded.MatchString(text) {
+	if isEmbedded {
 		return Token{}, errors.New("found quotes or other text before " + version + "; keep only the token")
 	}
 	return Parse(text)

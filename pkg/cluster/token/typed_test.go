@@ -40,12 +40,19 @@ func TestTokenFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+func TestSecretKeepsItsTypographicQuotes(t *testing.T) {
+	t.Parallel()
+	if got, _, err := FromConfig(config.Config{Token: "“SECRET”"}); err != nil || got.Secret != "“SECRET”" {
+		t.Errorf("got the secret %q, %v", got.Secret, err)
+	}
+}
+
 func TestPastedTokenIsRejectedFromEachSource(t *testing.T) {
 	t.Parallel()
 	full := Token{Hash: strings.Repeat("ab", 32), Role: Agent, ID: "id", Secret: "SECRET"}.Text()
 	for text, want := range map[string]string{
-		"“" + full + "”": "typographic quotes", "“SECRET”": "typographic quotes",
-		full + "\u200b": "U+200B", "SEC\u00a0RET": "U+00A0",
+		"“" + full + "”": "typographic quotes",
+		full + "\u200b":  "U+200B", "SEC\u00a0RET": "U+00A0",
 	} {
 		dir := t.TempDir()
 		file := filepath.Join(dir, "token")
