@@ -41,8 +41,25 @@ func Parse(path string, data []byte) (*Document, error) {
 	if len(doc.Content) > 0 {
 		d.root = doc.Content[0]
 	}
+	if err := d.checkKeys(d.root); err != nil {
+		return nil, err
+	}
 	d.APIVersion, d.Kind = d.text("apiVersion"), d.text("kind")
 	return d, nil
+}
+
+// checkKeys finds a line that is indented with no-break spaces, which a map would accept as part of its key.
+func (d *Document) checkKeys(n *yaml.Node) error {
+	for i, child := range n.Content {
+		isPlainKey := n.Kind == yaml.MappingNode && i%2 == 0 && child.Style == 0
+		if err := textfile.CheckPasted(child.Value); err != nil && isPlainKey {
+			return fmt.Errorf("%s:%d: %w", d.Path, child.Line, err)
+		}
+		if err := d.checkKeys(child); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 var yamlLine = regexp.MustCompile(`line (\d+): (.*)`)

@@ -49,6 +49,14 @@ func TestParseReportsTheLineOfInvalidYAML(t *testing.T) {
 	}
 }
 
+func TestParseRejectsKeyThatIsIndentedWithNoBreakSpace(t *testing.T) {
+	t.Parallel()
+	_, err := Parse("k.yaml", []byte("systemReserved:\n  \u00a0memory: 1Gi\n"))
+	if want := "k.yaml:2: found an invisible character (U+00A0); remove it"; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
 func TestHasAndValueFindNestedFields(t *testing.T) {
 	t.Parallel()
 	doc, err := Parse("x.yaml", []byte(head+"a: &a\n  b: [1, {c: true}]\nd: *a\n"))
