@@ -69,6 +69,9 @@ Examples:
 			Name: "check-data", Hidden: true, Usage: "Test whether this version may start on the data directory; called by packages and install.sh",
 			Action: func(c *cli.Context) error {
 				cfg, _, _ := config.Load(loadOptions(c)) // only the data directory is needed
+				if running, err := thisMachine(c.Context, nil); err == nil {
+					cfg = running.Config // its flags and its environment can name another directory
+				}
 				if err := preflight.CheckData(cfg); err != nil {
 					return err
 				}
