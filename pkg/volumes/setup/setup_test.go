@@ -175,7 +175,7 @@ func TestMachineWithoutDataKeepsNoOldDirectory(t *testing.T) {
 	h := newHost(t)
 	h.Storage = h.root + "/new/storage"
 	must(t, h.setUp(inFile))
-	if got := h.shell(`ls new | xargs; stat -c %a new/*`); got != "storage storage.img\n701\n600" {
+	if got := h.shell(`ls new | xargs; stat -c %a new/*`); got != "storage storage.img\n700\n600" {
 		t.Errorf("the data directory has %q", got)
 	}
 }
