@@ -24,12 +24,13 @@ func TestOnlyTheObjectOfTheManifestIsDeleted(t *testing.T) {
 		state    apis.AddonState
 		deleted  bool
 	}{
-		"applied":                     {[]string{"kubectl-edit", fieldManager}, applied, apis.AddonFailed, true},
-		"created again by kelp":       {[]string{fieldManager}, later, apis.AddonApplied, true},
-		"without fields":              {nil, later, apis.AddonApplied, true},
-		"all fields were edited":      {[]string{"kubectl-edit"}, applied, apis.AddonApplied, true},
-		"created again by a user":     {[]string{"helm"}, later, apis.AddonApplied, false},
-		"kelp has failed to apply it": {[]string{"helm"}, applied.Add(-time.Hour), apis.AddonFailed, false},
+		"applied":                       {[]string{"kubectl-edit", fieldManager}, applied, apis.AddonFailed, true},
+		"created again by kelp":         {[]string{fieldManager}, later, apis.AddonApplied, true},
+		"without fields":                {nil, later, apis.AddonApplied, true},
+		"all fields were edited":        {[]string{"kubectl-edit"}, applied, apis.AddonApplied, true},
+		"without fields, applied twice": {[]string{"before-first-apply"}, applied, apis.AddonOrphaned, true},
+		"created again by a user":       {[]string{"helm"}, later, apis.AddonApplied, false},
+		"kelp has failed to apply it":   {[]string{"helm"}, applied.Add(-time.Hour), apis.AddonFailed, false},
 	} {
 		o := stubOf(Ref{Version: "v1", Kind: "PersistentVolumeClaim", Namespace: "shop", Name: "data"})
 		o.SetUID("checked")
