@@ -63,7 +63,7 @@ func (c Planner) planImport(ctx context.Context, r ImportRequest, show progress.
 	case !volumes.IsLocal(pv) || pv.Spec.ClaimRef.UID != claim.UID:
 		return t, fmt.Errorf("kelp has not created PersistentVolume %s for it: %s", pv.Name, copyThroughPod)
 	}
-	return c.importInto(ctx, volumes.Volume{pv, claim}, r)
+	return c.importInto(ctx, volumes.Volume{PV: pv, Claim: claim}, r)
 }
 
 // importIntoWaiting returns the transfer for a claim that waits for its former data. The claim gets no empty volume
