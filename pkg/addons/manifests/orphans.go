@@ -57,7 +57,8 @@ func withDataOf(unused []Ref, holders map[Ref]holder, leaving map[Ref]bool, file
 		}
 		needed[r] = true
 		maps.Copy(needed, objectsOf(h.inputs))
-		if r.Kind != claimKind && r.Kind != volumeKind && (fileIsEmpty || ofThisFile[r]) {
+		mayRunPods := r.Kind != claimKind && r.Kind != volumeKind
+		if mayRunPods && (fileIsEmpty || ofThisFile[r]) {
 			protected[h.namespaceOfPods(r)] = true
 		}
 	}

@@ -16,7 +16,8 @@ var embedded = regexp.MustCompile(`(?s)^.+` + version + `\.[0-9a-f]{64}\.`)
 // would otherwise count as a secret without a CA hash. Errors do not contain the text.
 func parseTyped(text string) (Token, error) {
 	text = strings.TrimSpace(text)
-	isEmbedded, checked := embedded.MatchString(text), text
+	isEmbedded := embedded.MatchString(text)
+	checked := text
 	if !isEmbedded { // a shell keeps typographic quotes, so they can be part of the secret that opens the snapshots
 		checked = strings.TrimLeftFunc(text, unicode.IsPunct)
 	}
