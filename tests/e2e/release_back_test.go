@@ -105,7 +105,7 @@ func checkWayBackOfAgent(t *testing.T, s, agent *scenario.Server) {
 	t.Helper()
 	killAll(t, agent)
 	written := agent.MustShell(t, "cat "+volumePattern("old/disk-"+agent.Name)+"/file")
-	agent.MustShell(t, "mkdir "+movedDir+"; mv "+scenario.DataDir+"/agent "+movedDir+"; rm /etc/kelp/identity.json")
+	agent.MustShell(t, "mkdir "+movedDir+"; cd "+scenario.DataDir+"; mv server agent "+movedDir+"; rm /etc/kelp/identity.json")
 	replaceKelp(t, agent, oldKelp)
 	agent.MustWriteFile(t, scenario.ConfigFile, scenario.AgentConfig(s, s.MustShell(t, "kelp token create --for="+agent.Name)))
 	agent.MustStartKelp(t)
