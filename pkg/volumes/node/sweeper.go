@@ -42,6 +42,7 @@ type Sweeper struct {
 	recorded         time.Time          // the last call of recordAges that wrote
 	refusals         map[string]refusal // by ID
 	inquiry          inquiry            // of this pass
+	recall           recall
 	// purges has a problem for each entry with the former data of a claim that a full disk has deleted.
 	purges []health.Problem
 }
@@ -86,6 +87,7 @@ func (s *Sweeper) Sweep(ctx context.Context) error {
 func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	failed := []error{s.list(ctx, now)}
 	s.inquiry = inquiry{}
+	s.recallFormerData(ctx, now)
 	var due []volumedir.Entry
 	for _, e := range s.entries {
 		// The age of former data starts again with each answer, until a person has decided.

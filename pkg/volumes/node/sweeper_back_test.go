@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -56,5 +57,25 @@ func TestEntryGetsItsFullTimeWhenClaimStopsWaiting(t *testing.T) {
 	must(t, s.sweep(t.Context(), now.Add(3*week)))
 	if len(left()) != 0 {
 		t.Error("the entry does not expire after the wait")
+	}
+}
+
+func TestRestartDuringWaitDoesNotAgeEntry(t *testing.T) {
+	t.Parallel()
+	s, _ := sweeperWith(t, "awaited")
+	s.Ask = func(context.Context, volumedir.Question) (volumedir.Answer, error) {
+		return volumedir.Answer{}, errors.New("the server is still starting")
+	}
+	now := time.Now()
+	must(t, s.sweep(t.Context(), now))
+	must(t, s.sweep(t.Context(), now.Add(refusalPause)))
+	s.Ask = answering(func(volumedir.Entry) volumedir.Fate {
+		return volumedir.Fate{Kind: volumedir.Keep, Why: volumedir.WhyAwaited}
+	})
+	for _, passed := range []time.Duration{2 * refusalPause, 6 * day} {
+		must(t, s.sweep(t.Context(), now.Add(passed)))
+	}
+	if age := s.age(s.entries[0], now.Add(6*day)); age != 0 {
+		t.Errorf("the entry has the age %s while a claim waits for it", age)
 	}
 }

@@ -59,11 +59,7 @@ func (s *Sweeper) fateOf(ctx context.Context, entries []volumedir.Entry, now tim
 
 // inquire asks a server about entries, and remembers its refusals.
 func (s *Sweeper) inquire(ctx context.Context, entries []volumedir.Entry, now time.Time) {
-	question := volumedir.Question{KeepSeconds: int64(s.Keep().Seconds())}
-	for _, e := range entries {
-		question.Entries = append(question.Entries, volumedir.AgedEntry{Entry: e, AgeSeconds: int64(s.age(e, now).Seconds())})
-	}
-	answer, err := s.Ask(ctx, question)
+	answer, err := s.Ask(ctx, s.questionAbout(entries, now))
 	s.inquiry = inquiry{fates: answer.Fates, answered: time.Now(), failed: err != nil}
 	if err != nil {
 		log.G(ctx).WithError(err).Debug("failed to ask servers about the trash of volumes")
@@ -79,6 +75,14 @@ func (s *Sweeper) inquire(ctx context.Context, entries []volumedir.Entry, now ti
 			s.keepEntry(ctx, e, fate, now)
 		}
 	}
+}
+
+func (s *Sweeper) questionAbout(entries []volumedir.Entry, now time.Time) volumedir.Question {
+	question := volumedir.Question{KeepSeconds: int64(s.Keep().Seconds())}
+	for _, e := range entries {
+		question.Entries = append(question.Entries, volumedir.AgedEntry{Entry: e, AgeSeconds: int64(s.age(e, now).Seconds())})
+	}
+	return question
 }
 
 // keepEntry applies a fate that keeps an entry. If the change of the entry fails, the next answer repeats it.

@@ -16,6 +16,38 @@ import (
 // reportPurgeFor is how long a node reports that it has deleted the former data of a claim that was created again.
 const reportPurgeFor = 24 * time.Hour
 
+// recall is the state of recallFormerData.
+type recall struct {
+	next   time.Time
+	isDone bool
+}
+
+// recallFormerData asks once which entries are the former data of claims, because a restart forgets the refusals.
+// Otherwise such an entry would age while its claim waits. It deletes nothing, and leaves the servers time to start.
+func (s *Sweeper) recallFormerData(ctx context.Context, now time.Time) {
+	if s.recall.isDone || now.Before(s.recall.next) {
+		return
+	}
+	isFirstPass := s.recall.next.IsZero()
+	s.recall.next = now.Add(refusalPause)
+	if isFirstPass {
+		return
+	}
+	young := slices.DeleteFunc(slices.Clone(s.entries), func(e volumedir.Entry) bool { return s.age(e, now) >= s.Keep() })
+	for entries := range slices.Chunk(young, volumedir.MaxAsked) {
+		answer, err := s.Ask(ctx, s.questionAbout(entries, now))
+		if err != nil {
+			return
+		}
+		for _, e := range entries {
+			if fate := answer.Fates[e.ID]; fate.IsFormerData() {
+				s.keepEntry(ctx, e, fate, now)
+			}
+		}
+	}
+	s.recall.isDone = true
+}
+
 // hasSuccessor reports whether an entry has data, and this node has a volume for a claim with the same name.
 func (s *Sweeper) hasSuccessor(ctx context.Context, e volumedir.Entry) bool {
 	all, _ := volumedir.At(filepath.Dir(s.trash.Dir())).List() // without a list, the entry has its usual place
