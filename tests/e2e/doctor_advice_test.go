@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -58,6 +59,7 @@ func TestAdviceOfDoctorMendsServer(t *testing.T) {
 	s.Apply(t, site)
 	t.Run("objects", func(t *testing.T) { mendObjects(t, s) })
 	t.Run("volume", func(t *testing.T) { mendVolume(t, s) })
+	t.Run("retained volume", func(t *testing.T) { mendRetainedVolume(t, s) })
 	t.Run("files", func(t *testing.T) { mendFiles(t, s) })
 
 	reissue(t, s, "client-ca", -time.Hour, 100*24*time.Hour)
@@ -65,6 +67,28 @@ func TestAdviceOfDoctorMendsServer(t *testing.T) {
 	s.MustStopKelp(t)
 	s.MustWriteFile(t, "/etc/kelp/config.yaml", "flannel-iface: absent0")
 	s.AwaitDiagnosis(t, scenario.Soon, "problem", "lacks an address", "ip address")
+}
+
+// mendRetainedVolume deletes a claim whose PersistentVolume stays, and applies the claim again.
+func mendRetainedVolume(t *testing.T, s *scenario.Server) {
+	s.Namespace(t, "keep")
+	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "first"))
+	s.AwaitPod(t, "keep", "app=first", scenario.PodUp)
+	s.MustKubectl(t, "-n", "keep", "exec", "first", "--", "sh", "-c", "echo precious >/data/file")
+	volume := s.MustKubectl(t, "-n", "keep", "get", "pvc", "disk", "-o", "jsonpath={.spec.volumeName}")
+	reclaim := func(policy string) {
+		s.MustKubectl(t, "patch", "pv", volume, "-p", `{"spec": {"persistentVolumeReclaimPolicy": "`+policy+`"}}`)
+	}
+	reclaim("Retain")
+	s.MustKubectl(t, "annotate", "--overwrite", "pv", volume, "backup.kelp.io/origin-created=2020-01-01T00:00:00Z")
+	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
+	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "second"))
+	mendWith(t, s, "problem keep/disk was created again, and waits for its former data", "patch pv")
+	s.AwaitPod(t, "keep", "app=second", 2*scenario.PodUp)
+	if got := s.MustKubectl(t, "-n", "keep", "exec", "second", "--", "cat", "/data/file"); got != "precious" {
+		t.Errorf("the pod reads %q from the retained volume", got)
+	}
+	reclaim("Delete")
 }
 
 func mendObjects(t *testing.T, s *scenario.Server) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -22,6 +23,11 @@ type Former struct {
 	Silent error
 	// NeedsOtherClaim is set if the new claim has a kind of volume that kelp cannot fill.
 	NeedsOtherClaim bool
+
+	// isRetained is set if a PersistentVolume still leads to the directory. bindsTo is the UID of the waiting claim,
+	// if that PersistentVolume fits it.
+	isRetained bool
+	bindsTo    types.UID
 
 	shape   volumedir.Shape
 	created time.Time // of its origin, or zero
@@ -81,6 +87,12 @@ func (f Facts) sortOut(claim *corev1.PersistentVolumeClaim, deleted []Former) (u
 		former.Awaited = mayWait
 		former.Silent = f.Nodes[former.home()].Err
 		former.NeedsOtherClaim = claim != nil && f.needsOtherClaim(claim)
+		if pv := f.retainedVolume(former); pv != nil {
+			former.isRetained = true
+			if mayWait && fits(pv, claim) {
+				former.bindsTo = claim.UID
+			}
+		}
 		undecided = append(undecided, former)
 	}
 	return undecided, letGo

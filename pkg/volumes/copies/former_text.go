@@ -30,6 +30,8 @@ func (f Former) Headline() string {
 func (f Former) Details() string {
 	parts := []string{"that data is from " + f.end().UTC().Format(time.RFC3339)}
 	switch {
+	case f.isStray() && f.isRetained:
+		parts = []string{"its PersistentVolume " + f.Volume + " names no claim"}
 	case f.isStray():
 		parts = []string{"that directory has no PersistentVolume, and never expires"}
 	case f.Kind == Directory && f.State == Gone:
@@ -62,6 +64,8 @@ func (f Former) Advice() []string {
 	switch {
 	case f.IsLeaving():
 		return []string{"to get it back once it is in the trash: kelp volume undelete " + f.Claim, accept}
+	case f.bindsTo != "":
+		return []string{"to get it back: " + f.bindCommand(), accept}
 	case f.Kind == Directory && f.Awaited:
 		return []string{"to get it back, copy the directory to a server, and run there: kelp volume import " + f.Claim + " DIRECTORY", accept}
 	case f.Kind == Directory: // an import does not say where its files come from

@@ -67,6 +67,9 @@ func (c Keeper) Admit(ctx context.Context, claim *corev1.PersistentVolumeClaim, 
 	if current == nil || current.UID != claim.UID {
 		return fmt.Errorf("claim %s has just been bound or deleted", name)
 	}
+	if volume := found.Facts.PromisedVolume(current); volume != "" {
+		return fmt.Errorf("claim %s waits for Kubernetes to bind it to PersistentVolume %s, which names it", name, volume)
+	}
 	start := known.complete(found).StartOf(name)
 	if start.Waits() {
 		return c.holdBack(ctx, current, start)

@@ -11,7 +11,7 @@ var Tested = map[string][]string{
 		"kelp kubectl annotate storageclass", "kelp kubectl delete pod", "kelp kubectl patch ingress", "kelp kubectl replace",
 		"kelp kubectl delete upgrade", "kelp addon delete", "kelp config show", "kelp snapshot delete", "kelp snapshot list",
 		"kelp snapshot restore", "systemctl stop", "kelp image import", "kelp image delete",
-		"kelp kubectl delete apiservice", "kelp certificate rotate-ca", "ip address", "kelp kubectl label nodes",
+		"kelp kubectl delete apiservice", "kelp certificate rotate-ca", "ip address", "kelp kubectl label nodes", "kelp kubectl patch pv",
 	},
 	"TestAdviceOfDoctorMendsNodes": {
 		"kelp token create", "nc", "ping", "kelp doctor", "kelp node lost", "kelp node evict",
