@@ -60,7 +60,7 @@ func (t Trash) line(now time.Time) string {
 		text = "1 entry"
 	}
 	if len(t.Deleted) > 0 {
-		text += ", with the deleted " + strings.Join(t.Deleted[:min(len(t.Deleted), maxNamed)], ", ")
+		text += ", with deleted data of " + strings.Join(t.Deleted[:min(len(t.Deleted), maxNamed)], ", ")
 	}
 	if more := len(t.Deleted) - maxNamed; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)

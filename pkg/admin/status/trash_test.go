@@ -25,7 +25,7 @@ func TestStatusNamesDeletedClaimsAndNextExpiry(t *testing.T) {
 		entry("shop/files", volumedir.VolumeMoved, 5*time.Hour),
 		entry("shop/renamed", volumedir.ClaimDeleted, 72*time.Hour),
 	}}
-	const want = "3 entries, with the deleted shop/renamed, shop/awaited; shop/files expires in 5h: see kelp volume list --deleted"
+	const want = "3 entries, with deleted data of shop/renamed, shop/awaited; shop/files expires in 5h: see kelp volume list --deleted"
 	if got := countTrash(trash).line(now); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -87,7 +87,7 @@ func judgeClaim(s volumelist.Status, reported []finding.Finding) verdict.Verdict
 		v.State = verdict.Failing
 		v.Summary = "without a recent backup"
 	case hasCode(v.Findings, health.VolumeRecreated):
-		v.Summary = "created again without the former data"
+		v.Summary = "with former data to decide on"
 	case hasCode(v.Findings, health.StandbyMissing, health.StandbyLagging, health.StandbyImages):
 		v.Summary = "with standby problems"
 	}
