@@ -125,6 +125,18 @@ func (w *writerTest) replace(t *testing.T, args ...string) (release func()) {
 	}
 }
 
+// rename applies a manifest with a new workload, and deletes the old workload when the new pod has reached its node.
+func (w *writerTest) rename(t *testing.T, workload, manifest string) {
+	t.Helper()
+	old := w.current()
+	w.MustKubectlInput(t, manifest, "-n", w.namespace, "apply", "-f", "-")
+	w.AwaitEvent(t, w.namespace, w.awaitNewPod(t), "in case pod "+old+" is being replaced")
+	w.kubectl(t, "delete", workload)
+	w.AwaitEvent(t, w.namespace, w.current(), "waiting for pod "+old+" to stop")
+	_, _ = w.Kubectl(t.Context(), "-n", w.namespace, "exec", old, "--", "touch", "/tmp/released") // the command can end with the container
+	w.checkJournal(t)
+}
+
 func (w *writerTest) checkJournal(t *testing.T) {
 	t.Helper()
 	w.awaitWrites(t, w.current())
@@ -164,6 +176,10 @@ func TestPodWaitsForThePreviousWriter(t *testing.T) {
 	w.kubectl(t, "delete", "pod", w.current(), "--force", "--ignore-not-found")
 	w.awaitNewPod(t)
 	w.checkJournal(t)
+
+	t.Log("a rename that creates the new workload first, and one back")
+	w.rename(t, "deployment/writer", strings.Replace(slowWriter, "kind: Deployment", "kind: StatefulSet", 1))
+	w.rename(t, "statefulset/writer", slowWriter)
 
 	t.Log("a Deployment that opts out")
 	old = w.current()

@@ -24,17 +24,27 @@ func (p *singleWriter) admitPod(ctx context.Context, namespace string, pod *core
 		return err
 	}
 	set, err := p.replicaSetOf(ctx, namespace, pod)
-	if set == nil || err != nil {
+	if err != nil {
 		return err
+	}
+	if set == nil {
+		return p.admitPodOfStatefulSet(ctx, namespace, pod, claims)
 	}
 	if set.Annotations[deploymentutil.MaxReplicasAnnotation] != "1" { // the replicas of the Deployment plus its surge
 		return nil
 	}
 	uids, err := p.predecessors(ctx, set)
-	if len(uids) > 0 {
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, podclaims.Predecessors, strings.Join(uids, ","))
+	setUIDs(pod, podclaims.Predecessors, uids)
+	if err != nil || set.Annotations[deploymentutil.RevisionAnnotation] != "1" {
+		return err
 	}
-	return err
+	return p.nameOlderWriters(ctx, set, pod, claims)
+}
+
+func setUIDs(pod *core.Pod, annotation string, uids []string) {
+	if len(uids) > 0 {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotation, strings.Join(uids, ","))
+	}
 }
 
 // predecessors returns the UIDs of the pods of other revisions that are certain to be deleted.

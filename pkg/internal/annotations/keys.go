@@ -69,6 +69,7 @@ var otherKeys = []string{
 	"kelp.io/node-binding",
 	"kelp.io/patched-fields",
 	"kelp.io/placeholder",
+	"kelp.io/possible-predecessors",
 	"kelp.io/predecessors",
 	"kelp.io/prune-checked",
 	"kelp.io/restart",

@@ -13,12 +13,21 @@ import (
 // terminating yet when it was created. Commas separate them.
 const Predecessors = "kelp.io/predecessors"
 
+// PossiblePredecessors is the annotation of the first pod of a new workload with the UIDs of the older pods that
+// write to its claims. Helm and other tools rename a workload by creating the new one before they delete the old one.
+const PossiblePredecessors = "kelp.io/possible-predecessors"
+
 // StillWrites ends the event of a pod that waits for its predecessor. The kubelet's events have no field for that.
 const StillWrites = "because it can still write to the volume"
 
 // Replaces reports whether the annotation Predecessors of a pod names another pod.
 func Replaces(pod *corev1.Pod, other types.UID) bool {
 	return slices.Contains(strings.Split(pod.Annotations[Predecessors], ","), string(other))
+}
+
+// MayReplace reports whether the annotation PossiblePredecessors of a pod names another pod.
+func MayReplace(pod *corev1.Pod, other types.UID) bool {
+	return slices.Contains(strings.Split(pod.Annotations[PossiblePredecessors], ","), string(other))
 }
 
 // Mount is a place at which a container can write to a claim.

@@ -82,7 +82,8 @@ func (w volumeWaits) admit(ctx context.Context, spec *volume.Spec, pod *corev1.P
 				return nil
 			}
 			if waiting, ok := errors.AsType[predecessorRuns](err); ok && w.holdsUpOthers(spec) {
-				err = predecessorRuns{pod: waiting.pod, mayMount: true}
+				waiting.mayMount = true
+				err = waiting
 				return nil
 			}
 			return err

@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 	kubelettypes "k8s.io/kubelet/pkg/types"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
+	kubeletinternal "k8s.io/kubernetes/pkg/kubelet/types"
 	"k8s.io/kubernetes/pkg/volume"
 
 	"github.com/kelp-project/kelp/pkg/internal/podclaims"
@@ -20,6 +22,9 @@ import (
 
 // Kubernetes replaces a pod as soon as it is terminating, and lets all pods of a node share a ReadWriteOnce
 // volume. So a database would start on the files that its predecessor is still writing.
+
+// renameWait is how long the first pod of a new workload waits for the deletion of its possible predecessors.
+const renameWait = 15 * time.Second
 
 // podSource is what the kubelet knows of its pods. It forgets a pod when its object is gone, which after a
 // forced deletion is before its containers end.
@@ -34,8 +39,8 @@ type containerSource interface {
 	ContainerStatus(ctx context.Context, id string, verbose bool) (*cri.ContainerStatusResponse, error)
 }
 
-// writers keeps a pod from a volume while a predecessor can write to it. A pod waits only for pods that are
-// going away, so pods never wait for each other.
+// writers keeps a pod from a volume while a predecessor can write to it. Beyond renameWait, a pod waits only
+// for pods that are going away, so pods never wait for each other.
 type writers struct {
 	// Both are set before the kubelet mounts anything.
 	pods    podSource
@@ -49,12 +54,17 @@ type writers struct {
 // predecessorRuns is the temporaryRefusal that names the pod to wait for.
 type predecessorRuns struct {
 	pod string
+	// mayStay is set if that pod is not known to go away.
+	mayStay bool
 	// mayMount is set if only the containers should wait, because the mount would hold up other pods.
 	mayMount bool
 }
 
 // Error implements error.
 func (e predecessorRuns) Error() string {
+	if e.mayStay {
+		return fmt.Sprintf("waiting %s in case pod %s is being replaced, %s", renameWait, e.pod, podclaims.StillWrites)
+	}
 	return fmt.Sprintf("waiting for pod %s to stop, %s", e.pod, podclaims.StillWrites)
 }
 
@@ -74,8 +84,8 @@ func (w *writers) acquire(ctx context.Context, spec *volume.Spec, pod *corev1.Po
 		if err != nil {
 			return fmt.Errorf("find other pods that write to the volume: %w", err)
 		}
-		if predecessor != "" {
-			return predecessorRuns{pod: predecessor}
+		if predecessor.pod != "" {
+			return predecessor
 		}
 	}
 	w.mu.Lock()
@@ -106,12 +116,12 @@ func (w *writers) holdersOf(dir string) map[types.UID]*corev1.Pod {
 	return found
 }
 
-// findPredecessor returns the name of a pod that is going away and can still write to a volume, or "".
-func (w *writers) findPredecessor(ctx context.Context, spec *volume.Spec, pod *corev1.Pod, holders map[types.UID]*corev1.Pod) (string, error) {
+// findPredecessor names a pod that is going away and can still write to a volume, or returns the zero value.
+func (w *writers) findPredecessor(ctx context.Context, spec *volume.Spec, pod *corev1.Pod, holders map[types.UID]*corev1.Pod) (none predecessorRuns, _ error) {
 	ofNamespace := &cri.ContainerFilter{LabelSelector: map[string]string{kubelettypes.KubernetesPodNamespaceLabel: pod.Namespace}}
 	containers, err := w.runtime.ListContainers(ctx, ofNamespace)
 	if err != nil {
-		return "", err
+		return none, err
 	}
 	byPod := map[types.UID][]*cri.Container{}
 	for _, c := range containers {
@@ -121,7 +131,7 @@ func (w *writers) findPredecessor(ctx context.Context, spec *volume.Spec, pod *c
 	own := writingContainers(pod, spec.PersistentVolume)
 	for _, c := range byPod[pod.UID] {
 		if slices.Contains(own, c.GetMetadata().GetName()) {
-			return "", nil // it got the volume before the kubelet started
+			return none, nil // it got the volume before the kubelet started
 		}
 	}
 	stays := map[types.UID]bool{pod.UID: true}
@@ -131,15 +141,16 @@ func (w *writers) findPredecessor(ctx context.Context, spec *volume.Spec, pod *c
 		}
 		// Until its deletion arrives, the kubelet also restarts the containers of a pod that is being replaced.
 		writes := len(writingContainers(other, spec.PersistentVolume)) > 0
-		if writes && podclaims.Replaces(pod, other.UID) && w.pods.PodCouldHaveRunningContainers(other) {
-			return other.Name, nil
+		replaces := podclaims.Replaces(pod, other.UID)
+		if writes && (replaces || mayStillReplace(pod, other)) && w.pods.PodCouldHaveRunningContainers(other) {
+			return predecessorRuns{pod: other.Name, mayStay: !replaces}, nil
 		}
 		stays[other.UID] = true
 	}
 	// A pod that is deleted during its start, for example while it pulls an image, still starts its containers.
 	for _, uid := range slices.Sorted(maps.Keys(holders)) {
 		if !stays[uid] && !haveExited(writingContainers(holders[uid], spec.PersistentVolume), byPod[uid]) {
-			return holders[uid].Name, nil
+			return predecessorRuns{pod: holders[uid].Name}, nil
 		}
 	}
 	// Only the runtime knows the pods that were already terminating when the kubelet started.
@@ -149,13 +160,19 @@ func (w *writers) findPredecessor(ctx context.Context, spec *volume.Spec, pod *c
 		}
 		writes, err := w.anyWrites(ctx, byPod[uid], spec)
 		if err != nil {
-			return "", err
+			return none, err
 		}
 		if writes {
-			return kubelettypes.GetPodName(byPod[uid][0].Labels), nil
+			return predecessorRuns{pod: kubelettypes.GetPodName(byPod[uid][0].Labels)}, nil
 		}
 	}
-	return "", nil
+	return none, nil
+}
+
+// mayStillReplace counts renameWait from the pod's arrival on this node, whose clock can differ from the server's.
+func mayStillReplace(pod, other *corev1.Pod) bool {
+	arrived, _ := time.Parse(time.RFC3339Nano, pod.Annotations[kubeletinternal.ConfigFirstSeenAnnotationKey]) // the kubelet sets it
+	return podclaims.MayReplace(pod, other.UID) && time.Since(arrived).Abs() < renameWait
 }
 
 // writingContainers returns the names of the containers of a pod that can write to a volume.

@@ -9,12 +9,14 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 	kubelettypes "k8s.io/kubelet/pkg/types"
+	kubeletinternal "k8s.io/kubernetes/pkg/kubelet/types"
 	"k8s.io/kubernetes/pkg/volume"
 
 	"github.com/kelp-project/kelp/pkg/internal/podclaims"
@@ -170,6 +172,33 @@ func TestPodWaitsOnlyForPredecessorThatCanWrite(t *testing.T) {
 		if err := m.writers.acquire(t.Context(), m.spec, m.next); err != want {
 			t.Errorf("%s: got %v, want %v", name, err, want)
 		}
+	}
+}
+
+func TestPodOfNewWorkloadWaitsBrieflyForOlderWriter(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		arrived   time.Duration
+		isDeleted bool
+		want      error
+	}{
+		"at first":                {0, false, predecessorRuns{pod: "old", mayStay: true}},
+		"the old pod stays":       {renameWait, false, nil},
+		"the old pod was deleted": {renameWait, true, predecessorRuns{pod: "old"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newMachine(t)
+			if !c.isDeleted {
+				m.old.DeletionTimestamp = nil
+			}
+			m.next.Annotations = map[string]string{
+				podclaims.PossiblePredecessors:               "old",
+				kubeletinternal.ConfigFirstSeenAnnotationKey: time.Now().Add(-c.arrived).Format(time.RFC3339Nano),
+			}
+			if err := m.writers.acquire(t.Context(), m.spec, m.next); err != c.want {
+				t.Errorf("%s: got %v, want %v", name, err, c.want)
+			}
+		})
 	}
 }
 
