@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 
@@ -23,7 +22,7 @@ func TestReleaseIsNotUpgradedWhileSitesWouldClose(t *testing.T) {
 		"; kelp kubectl -n gateway expose deployment web --port=80 --target-port=8080")
 	s.Apply(t, fmt.Sprintf(otherIngress, 1)+"---"+middlewareOfPort)
 	s.MustKubectl(t, "-n", "gateway", "annotate", "ingress", "other-1", annotation+"=")
-	awaitHTTPStatus(t, scenario.NewVisitor(t, s), "http://other-1.example.com/", http.StatusOK)
+	s.AwaitOutputWithin(t, scenario.PodUp, "curl -s -m 5 -o /dev/null -w '%{http_code}' -H 'Host: other-1.example.com' http://"+s.Address, "200")
 
 	out, _ := s.Upgrade(t, newKelp)
 	for _, want := range []string{"Ingress gateway/other-1", annotation, "ports.web.middlewares"} {
