@@ -241,7 +241,7 @@ routes() {
 # nft_rules deletes the tables of kube-proxy, kelp, flannel and the CNI plugins.
 nft_rules() {
 	command -v nft >/dev/null || return 0
-	for table in kube-proxy kelp_antispoof kelp_drill kelp_floating kelp_policy kelp_tunnel flannel-ipv4 flannel-ipv6 cni_hostport cni_plugins_masquerade; do
+	for table in kube-proxy kelp_antispoof kelp_drill kelp_floating kelp_policy kelp_strangers kelp_tunnel flannel-ipv4 flannel-ipv6 cni_hostport cni_plugins_masquerade; do
 		for kind in ip ip6 inet; do
 			nft delete table "$kind" "$table" 2>/dev/null || true
 		done

@@ -179,6 +179,9 @@ type Network struct {
 	// Send packets between nodes to their external IP addresses, if they have some.
 	UseExternalIPs bool `yaml:"useExternalIPs" flag:"network-external-ip" alias:"flannel-external-ip" scope:"cluster" change:"restart"`
 
+	// CIDRs of other machines that may connect to the addresses of pods and Services.
+	AllowedSources []netip.Prefix `yaml:"allowedSources" flag:"network-allowed-sources" scope:"cluster" change:"restart"`
+
 	// IPs, CIDRs and FIRST-LAST ranges for Services and Gateways, in a subnet of the nodes or routed.
 	LoadBalancerAddresses []AddressRange `yaml:"loadBalancerAddresses" flag:"load-balancer-addresses" scope:"cluster" change:"restart"`
 }

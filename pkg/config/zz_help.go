@@ -81,6 +81,7 @@ var help = map[string]string{
 	"log.format":                        "Log format: text or json.",
 	"log.level":                         "Log level: debug, info, warn or error.",
 	"network":                           "Networks of pods and services.",
+	"network.allowedSources":            "CIDRs of other machines that may connect to the addresses of pods and Services.",
 	"network.backend":                   "Pod network: vxlan, host-gw, wireguard-native, or none to install another CNI plugin.",
 	"network.clusterCIDRs":              "CIDRs for pod IPs, one per IP family.",
 	"network.clusterDNS":                "IP addresses of the DNS service (default: the tenth of each service CIDR).",

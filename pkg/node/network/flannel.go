@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"sync"
 
+	"github.com/containerd/log"
 	"github.com/flannel-io/flannel/pkg/backend"
 	"github.com/flannel-io/flannel/pkg/ip"
 	"github.com/flannel-io/flannel/pkg/ipmatch"
@@ -68,6 +70,16 @@ func (n *Network) runFlannel(ctx context.Context, conf *subnet.Config, ext *back
 	if err != nil {
 		return err
 	}
+	if n.in.NFTables { // only now may this node list the others
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		defer cancel()
+		wg.Go(func() {
+			if err := n.dropStrangers(ctx, addressesOf(ext)); err != nil && ctx.Err() == nil {
+				log.G(ctx).WithError(err).Error("failed to keep the pod network closed to other machines")
+			}
+		})
+	}
 	manager := &nodeLeases{Manager: flannel, conf: conf, nodes: n.in.Nodes}
 	return runBackend(ctx, manager, conf, ext, func(l *lease.Lease, mtu int) error {
 		file := filepath.Join(n.cfg.Paths().Flannel, "subnet.env")
@@ -76,6 +88,15 @@ func (n *Network) runFlannel(ctx context.Context, conf *subnet.Config, ext *back
 		}
 		return registered(mtu)
 	})
+}
+
+func addressesOf(ext *backend.ExternalInterface) (list []netip.Addr) {
+	for _, address := range []net.IP{ext.IfaceAddr, ext.IfaceV6Addr} {
+		if parsed, isSet := netip.AddrFromSlice(address); isSet {
+			list = append(list, parsed.Unmap())
+		}
+	}
+	return list
 }
 
 // runBackend runs flannel's backend with the leases of a subnet manager.
