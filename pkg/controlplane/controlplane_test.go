@@ -169,7 +169,10 @@ func TestControlPlane(t *testing.T) {
 			if kind == config.DatastoreSQLite {
 				addUserFiles(t, &cfg)
 			}
-			p, _ := startPlane(t, cfg, paths)
+			p, server := startPlane(t, cfg, paths)
+			if hasDefault := must(server.HasPodSecurityDefault())(t); hasDefault != (kind == config.DatastoreSQLite) {
+				t.Errorf("Pod Security has a default: %t", hasDefault)
+			}
 			manager := controllermanager.New(cfg, controllermanager.Inputs{Paths: paths})
 			p.start("controller-manager", manager.Run)
 			sched := scheduler.New(cfg, scheduler.Inputs{Paths: paths})
@@ -195,6 +198,7 @@ func TestControlPlane(t *testing.T) {
 				specsArePublished(t, p, cfg, client)
 				policiesAreChecked(t, p, client)
 				singleWritersStopFirst(t, p, cfg)
+				tenantsGetNoRoot(t, p, cfg)
 			} else {
 				rotateSharedKeys(t, p, cfg)
 			}

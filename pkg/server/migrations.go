@@ -22,6 +22,7 @@ func afterMigrations(s *subsystems, list []supervisor.Component) []supervisor.Co
 	}
 	m := &formats.Migrator{
 		Config: s.config, Documents: s.documents, Datastore: s.datastore.Client, API: s.connect,
+		HasPodSecurityDefault: s.apiServer.HasPodSecurityDefault,
 		Snapshot: func(ctx context.Context, format int) error {
 			if s.onTrial {
 				return nil // kelp upgrade has saved one

@@ -89,13 +89,17 @@ func checkPluginFiles(a *genericoptions.AdmissionOptions, text []byte) error {
 	return nil
 }
 
-// checkPlugins gives each enabled plugin its configuration.
-func checkPlugins(a *genericoptions.AdmissionOptions) error {
+func admissionConfigOf(a *genericoptions.AdmissionOptions) (admission.ConfigProvider, error) {
 	scheme := runtime.NewScheme()
 	utilruntime.Must(apiserverapi.AddToScheme(scheme))
 	utilruntime.Must(apiserverv1alpha1.AddToScheme(scheme))
 	utilruntime.Must(apiserverv1.AddToScheme(scheme))
-	provider, err := admission.ReadAdmissionConfiguration(a.RecommendedPluginOrder, a.ConfigFile, scheme)
+	return admission.ReadAdmissionConfiguration(a.RecommendedPluginOrder, a.ConfigFile, scheme)
+}
+
+// checkPlugins gives each enabled plugin its configuration.
+func checkPlugins(a *genericoptions.AdmissionOptions) error {
+	provider, err := admissionConfigOf(a)
 	if err != nil {
 		return err
 	}

@@ -28,6 +28,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/controlplane/baseline"
 	"github.com/kelp-project/kelp/pkg/controlplane/denials"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/coexist"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
@@ -98,6 +99,7 @@ func (a *APIServer) options() (*options.ServerRunOptions, *arguments.Set, error)
 	addNodeEvents(opts)
 	addServicePorts(opts)
 	addSingleWriter(opts)
+	addPlugin(opts, baseline.PluginName, baseline.NewPlugin())
 	addNodeClaims(opts, a.in.CheckNode)
 	addDrill(opts, a.in.AdaptToDrill)
 	opts.Admission.GenericAdmission.Decorators = append(opts.Admission.GenericAdmission.Decorators, coexist.Exemptions)

@@ -72,6 +72,7 @@ func openCluster(t *testing.T, format int) *cluster {
 	must(t, poll.Until(ctx, 2*time.Minute, ds.Ready))
 	c.Migrator = &Migrator{
 		Config: cfg, Documents: documents, Datastore: connect, API: func() (kubernetes.Interface, error) { return c.api, nil },
+		HasPodSecurityDefault: func() (bool, error) { return false, nil },
 		Snapshot: func(_ context.Context, format int) error {
 			c.snapshots = append(c.snapshots, format)
 			return nil

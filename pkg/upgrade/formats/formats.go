@@ -7,6 +7,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/controlplane/baseline"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 )
 
@@ -39,8 +40,16 @@ var migrations = []migration{
 	{to: 6},
 	// Format 7 records the age of entries in the trash. Existing entries start at zero.
 	{to: 7},
-	// Format 8 needs no step: its readers adapt the records of earlier formats.
-	{to: 8},
+	// The readers of format 8 adapt the records of earlier formats.
+	{to: 8, objects: keepPrivilegedNamespaces},
+}
+
+// keepPrivilegedNamespaces labels no namespace if that would lift a level that the user has set.
+func keepPrivilegedNamespaces(ctx context.Context, m *Migrator, client kubernetes.Interface) error {
+	if hasDefault, err := m.HasPodSecurityDefault(); hasDefault || err != nil {
+		return err
+	}
+	return baseline.LabelDependentNamespaces(ctx, client)
 }
 
 // migrationsFrom returns the migrations that data of a format needs.

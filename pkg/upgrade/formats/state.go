@@ -44,6 +44,8 @@ type Migrator struct {
 	// Snapshot saves a snapshot that the previous version can restore, if this one is new here. The
 	// format is that of the cluster state.
 	Snapshot func(ctx context.Context, format int) error
+	// HasPodSecurityDefault reports whether a level of Pod Security applies to namespaces without a label.
+	HasPodSecurityDefault func() (bool, error)
 
 	waiting atomic.Pointer[[]string] // servers that have not confirmed this format
 }
