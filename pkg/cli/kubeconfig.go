@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -11,13 +12,14 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
+	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/kelp-project/kelp/pkg/cluster/users"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
-// userTTL is the default validity of a user's certificate. It is short, because client certificates
-// cannot be revoked.
+// userTTL is the default validity of a user's certificate.
 const userTTL = 8 * time.Hour
 
 func kubeconfigCommand() *cli.Command {
@@ -28,9 +30,8 @@ func kubeconfigCommand() *cli.Command {
 output is a file, only its owner can read it. The names contain an ID of the cluster, so you can
 merge the kubeconfig with those of other clusters.
 
-Each kubeconfig has a new client certificate, which you cannot revoke before it expires. Without
---user, it is for the administrator, and valid for a year. With --user, give the user or a group
-permissions with RBAC.
+Each kubeconfig has a new client certificate. Without --user, it is for the administrator, and
+valid for a year. With --user, give the user or a group permissions with RBAC.
 
 Examples:
   # Print the administrator's kubeconfig, with api.virtualAddress or the first name in api.tlsSANs
@@ -40,24 +41,31 @@ Examples:
   kelp kubeconfig --server kelp.example.com > kelp.yaml
 
   # Give a user access for a week
-  kelp kubeconfig --user alice --group developers --ttl 7d > alice.yaml`,
+  kelp kubeconfig --user alice --group developers --namespace shop --ttl 7d > alice.yaml`,
 		Flags: withConfigFlags(
 			&ownFlag{&cli.StringFlag{Name: "server", Usage: "Connect to the API server at `ADDRESS`, such as kelp.example.com or 10.0.0.1:6443"}},
 			&cli.StringFlag{Name: "user", Usage: "Issue a client certificate for the user `NAME`"},
 			&cli.StringSliceFlag{Name: "group", Usage: "Make the user a member of `GROUP`; can be repeated"},
+			&cli.StringFlag{Name: "namespace", Aliases: []string{"n"}, Usage: "Let kubectl use the namespace `NAME` by default; this gives no permissions"},
 			durationFlag("ttl", userTTL, "Expire the user's certificate after `DURATION`, such as 8h or 7d"),
 		),
-		Action: printKubeconfig,
+		Action:      printKubeconfig,
+		Subcommands: kubeconfigSubcommands(),
 	}
 }
 
 func printKubeconfig(c *cli.Context) error {
-	export := pki.Export{User: c.String("user"), Groups: c.StringSlice("group"), Validity: c.Duration("ttl")}
+	export := pki.Export{User: c.String("user"), Groups: c.StringSlice("group"), Validity: c.Duration("ttl"), Namespace: c.String("namespace")}
 	switch {
 	case export.User == "" && (len(export.Groups) > 0 || c.IsSet("ttl")):
 		return errors.New("--group and --ttl require --user")
 	case export.Validity <= 0:
 		return errors.New("--ttl must be greater than 0")
+	case export.Namespace != "" && len(validation.IsDNS1123Label(export.Namespace)) > 0:
+		return fmt.Errorf("--namespace: %q is not the name of a namespace", export.Namespace)
+	}
+	if err := users.CheckName(export.User); err != nil {
+		return fmt.Errorf("--user: %w", err)
 	}
 	cfg, err := loadOnServer(c)
 	if err != nil {
@@ -66,6 +74,7 @@ func printKubeconfig(c *cli.Context) error {
 	if export.Address, err = apiAddress(cfg, c.String("server")); err != nil {
 		return err
 	}
+	export.Issued = func(issued *x509.Certificate) { recordCertificate(c, cfg, issued) }
 	text, err := pki.New(cfg).Export(export)
 	if err != nil {
 		return err

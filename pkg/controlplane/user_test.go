@@ -27,7 +27,7 @@ rules:
 - level: Metadata
 `
 
-// admission rejects privileged pods outside kube-system.
+// admission rejects privileged pods outside kube-system and the namespaces of tenantsGetNoRoot.
 const admission = `apiVersion: apiserver.config.k8s.io/v1
 kind: AdmissionConfiguration
 plugins:
@@ -36,7 +36,7 @@ plugins:
     apiVersion: pod-security.admission.config.k8s.io/v1
     kind: PodSecurityConfiguration
     defaults: {enforce: baseline}
-    exemptions: {namespaces: [kube-system]}
+    exemptions: {namespaces: [kube-system, team, editor, operator, viewer, harmless, administrator, labelled]}
 `
 
 const schedulerConfig = `apiVersion: kubescheduler.config.k8s.io/v1

@@ -2,6 +2,7 @@ package pki
 
 import (
 	"cmp"
+	"crypto/x509"
 	"fmt"
 	"net"
 	"os"
@@ -25,6 +26,10 @@ type Export struct {
 	User     string
 	Groups   []string
 	Validity time.Duration
+	// Namespace is that of the context, or "".
+	Namespace string
+	// Issued, if set, is called with the new certificate.
+	Issued func(*x509.Certificate)
 }
 
 // externalHosts returns the names and addresses at which other machines can reach the API server, the
@@ -58,6 +63,7 @@ func (e *Engine) Export(x Export) ([]byte, error) {
 	}
 	cluster, client := clientcmdapi.NewCluster(), clientcmdapi.NewAuthInfo()
 	cluster.Server = "https://" + x.Address
+	var chain []*x509.Certificate
 	if err := e.locked(func() error { // a CA's key and certificate must match
 		found, err := Read(e.table)
 		if err != nil {
@@ -69,7 +75,7 @@ func (e *Engine) Export(x Export) ([]byte, error) {
 		if cluster.CertificateAuthorityData, err = os.ReadFile(CAFiles(e.cfg.Paths(), ServerCA).Cert); err != nil {
 			return fmt.Errorf("read cluster CA: %w", err)
 		}
-		client.ClientCertificateData, client.ClientKeyData, err = e.credentials(x, found)
+		chain, client.ClientKeyData, err = e.credentials(x, found)
 		return err
 	}); err != nil {
 		return nil, err
@@ -78,8 +84,12 @@ func (e *Engine) Export(x Export) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.ClientCertificateData = pemChain(chain)
+	if x.Issued != nil {
+		x.Issued(chain[0])
+	}
 	name := e.cfg.Node.Name + "-" + hash[:6]
-	return render(cluster, client, name, cmp.Or(x.User, Admin)+"@"+name)
+	return render(cluster, client, clientcmdapi.Context{Cluster: name, AuthInfo: cmp.Or(x.User, Admin) + "@" + name, Namespace: x.Namespace})
 }
 
 // checkHost returns an error if clients that connect to host would reject the API server's
@@ -97,9 +107,9 @@ func checkHost(cfg config.Config, server Found, host string) error {
 	return hint.Wrap(err, "add it to api.tlsSANs (--tls-san) and restart kelp")
 }
 
-// credentials returns a new client certificate and its key, PEM. That of the administrator on the disk can
+// credentials returns a new client certificate, and its key as PEM. That of the administrator on the disk can
 // have only a third of its lifetime left.
-func (e *Engine) credentials(x Export, found map[string]Found) (cert, key []byte, err error) {
+func (e *Engine) credentials(x Export, found map[string]Found) (chain []*x509.Certificate, key []byte, err error) {
 	entry := Entry{CN: x.User, Groups: x.Groups, Usage: Client, Signer: ClientCA, Validity: x.Validity}
 	if x.User == "" {
 		entry = e.table[slices.IndexFunc(e.table, func(e Entry) bool { return e.Name == Admin })]
@@ -109,10 +119,10 @@ func (e *Engine) credentials(x Export, found map[string]Found) (cert, key []byte
 		return nil, nil, fmt.Errorf("issue certificate of %s: %w", entry.CN, err)
 	}
 	i := &issuer{found: found, now: e.now()}
-	chain, err := i.signPublic(entry, signer.Public())
+	chain, err = i.signPublic(entry, signer.Public())
 	if err != nil {
 		return nil, nil, fmt.Errorf("issue certificate of %s: %w", entry.CN, err)
 	}
 	key, err = keyPEM(signer)
-	return pemChain(chain), key, err
+	return chain, key, err
 }

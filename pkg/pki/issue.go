@@ -132,7 +132,7 @@ func (i *issuer) template(e Entry) *x509.Certificate {
 	c := &x509.Certificate{
 		SerialNumber:          new(big.Int).SetBytes(serial),
 		Subject:               pkix.Name{CommonName: e.CN, Organization: e.Groups},
-		NotBefore:             i.now.Add(-backdate).UTC(),
+		NotBefore:             i.now.Add(-Backdate).UTC(),
 		NotAfter:              i.now.Add(e.Validity).UTC(),
 		KeyUsage:              x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:           extKeyUsage(e.Usage),

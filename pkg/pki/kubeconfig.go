@@ -52,15 +52,13 @@ func kubeconfig(cfg config.Config, e Entry, url string) ([]byte, error) {
 			*f.data, *f.path = text, ""
 		}
 	}
-	return render(cluster, client, clusterName, clusterName)
+	return render(cluster, client, clientcmdapi.Context{Cluster: clusterName, AuthInfo: clusterName})
 }
 
 // render returns a kubeconfig with one cluster and one user. The context has the name of the user.
-func render(cluster *clientcmdapi.Cluster, client *clientcmdapi.AuthInfo, clusterName, userName string) ([]byte, error) {
-	c := clientcmdapi.NewConfig()
-	context := clientcmdapi.NewContext()
-	context.Cluster, context.AuthInfo = clusterName, userName
-	c.Clusters[clusterName], c.AuthInfos[userName], c.Contexts[userName] = cluster, client, context
+func render(cluster *clientcmdapi.Cluster, client *clientcmdapi.AuthInfo, context clientcmdapi.Context) ([]byte, error) {
+	c, userName := clientcmdapi.NewConfig(), context.AuthInfo
+	c.Clusters[context.Cluster], c.AuthInfos[userName], c.Contexts[userName] = cluster, client, &context
 	c.CurrentContext = userName
 	text, err := clientcmd.Write(*c)
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apiserver/pkg/authentication/user"
+
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -17,8 +19,8 @@ const (
 	// NodeValidity is the validity of a node's certificates. A node that was off for longer needs
 	// a token to rejoin.
 	NodeValidity = 30 * day
-	// backdate allows for other machines' clocks being up to an hour behind.
-	backdate = time.Hour
+	// Backdate allows for other machines' clocks being up to an hour behind.
+	Backdate = time.Hour
 	// caBackdate allows for this machine's clock being ahead at its first start: a hardware clock
 	// in local time is up to 14 hours ahead of UTC.
 	caBackdate = 2 * day
@@ -80,13 +82,13 @@ func Table(cfg config.Config) []Entry {
 	node := append(slices.Clone(local), cfg.Node.Name)
 	leaves := []Entry{
 		{Name: APIServer, Usage: Serving, CN: apiServerCN, DNS: apiNames(cfg), IPs: apiAddresses(cfg, loopback), Reload: reloadHandshake},
-		{Name: APIServerKubeletClient, Usage: Client, CN: "system:kelp:apiserver", Groups: []string{"kelp:kubelet-client"}, Reload: reloadClient},
-		{Name: Aggregator, Usage: Client, CN: "system:auth-proxy", Reload: reloadFile},
-		{Name: Admin, Usage: Client, CN: "system:admin", Groups: []string{"system:masters"}, Embed: true, Reload: reloadKubeconfig},
-		{Name: Kelp, Usage: Client, CN: "system:kelp", Groups: []string{"system:masters"}, Reload: reloadClient},
-		{Name: ControllerManager, Usage: Client, CN: "system:kube-controller-manager", Reload: reloadClient},
+		{Name: APIServerKubeletClient, Usage: Client, CN: kubeletClientUser, Groups: []string{"kelp:kubelet-client"}, Reload: reloadClient},
+		{Name: Aggregator, Usage: Client, CN: aggregatorUser, Reload: reloadFile},
+		{Name: Admin, Usage: Client, CN: AdminUser, Groups: []string{"system:masters"}, Embed: true, Reload: reloadKubeconfig},
+		{Name: Kelp, Usage: Client, CN: kelpUser, Groups: []string{"system:masters"}, Reload: reloadClient},
+		{Name: ControllerManager, Usage: Client, CN: user.KubeControllerManager, Reload: reloadClient},
 		{Name: ControllerManagerServing, Usage: Serving, CN: "kube-controller-manager", DNS: local, IPs: loopback, Reload: reloadMinute},
-		{Name: Scheduler, Usage: Client, CN: "system:kube-scheduler", Reload: reloadClient},
+		{Name: Scheduler, Usage: Client, CN: user.KubeScheduler, Reload: reloadClient},
 		{Name: SchedulerServing, Usage: Serving, CN: "kube-scheduler", DNS: local, IPs: loopback, Reload: reloadMinute},
 		{Name: EtcdServer, Usage: Serving, CN: "etcd-server", DNS: node, IPs: nodeAddresses(cfg, loopback), Reload: reloadHandshake},
 		{Name: EtcdPeer, Usage: Peer, CN: "etcd-peer", DNS: node, IPs: nodeAddresses(cfg, loopback), Reload: reloadHandshake},

@@ -62,6 +62,7 @@ var components = []struct{ path, component string }{
 	{own + "pkg/cluster/join", names.JoinAPI},
 	{own + "pkg/cluster/token", names.JoinAPI},
 	{own + "pkg/cluster/registry", names.MachineRegistry},
+	{own + "pkg/cluster/users", names.UserCertificates},
 	{own + "pkg/cluster/tunnel", names.Tunnel},
 	{own + "pkg/cluster/loadbalancer", names.LoadBalancer},
 	{own + "pkg/node/networkpolicy", names.NetworkPolicy},

@@ -22,6 +22,7 @@ import (
 func newListener(s *subsystems, api *latest.Value[listener.API], endpoints []endpoint) *listener.Server {
 	opts := listener.OptionsFor(s.config, s.config.Paths(), api)
 	opts.Machines, opts.PingHeader = s.machines.Machines, pingHeader(s.config)
+	opts.Users = s.users
 	l := listener.New(opts)
 	s.join.Register(l.Handle)
 	s.images.Register(l.Handle)

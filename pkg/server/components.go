@@ -133,6 +133,7 @@ func clusterComponents(s *subsystems) []supervisor.Component {
 		{Name: names.JoinToken, Essential: true, After: []string{names.Certificates}, Once: true, Run: func(context.Context) error { return token.Ensure(s.config) }},
 		// The API server cannot authenticate nodes without the registry, and an evicted server must stop.
 		{Name: names.MachineRegistry, Essential: true, After: []string{names.Datastore}, Run: s.machines.Run, Ready: s.machines.Ready, Message: s.machines.Message},
+		{Name: names.UserCertificates, After: []string{names.Datastore, names.CAAdoption}, Run: s.users.Run},
 		{
 			Name: names.JoinAPI, After: []string{names.Datastore, names.APIListener, names.JoinToken},
 			Waits: s.waitForJoinAPI(), Run: s.join.Run, Ready: s.join.Ready,

@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
+	"github.com/kelp-project/kelp/pkg/cluster/users"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/controlplane/apiserver"
@@ -81,6 +82,7 @@ type subsystems struct {
 	nodes      *nodecache.Cache
 	prober     *peers.Prober
 	machines   *registry.Controller
+	users      *users.Guard
 	join       *join.Server
 	tunnels    *tunnel.Hub
 	images     *imagestore.Server
@@ -136,6 +138,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.nodes = nodecache.New(s.connect)
 	s.prober = newProber(s)
 	s.machines = registry.NewController(cfg, s.documents)
+	s.users = users.NewGuard(s.documents, s.pki, cfg.Node.Name)
 	s.join = join.NewServer(join.Options{
 		Config: cfg, PKI: s.pki, Documents: s.documents, Registry: s.machines, Nodes: s.nodes,
 		AddServer: addServer(s.writingConfig, s.election, s.restart), Signed: recordRenewal(cfg, s.documents), Responds: s.responds,

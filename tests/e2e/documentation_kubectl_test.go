@@ -34,6 +34,8 @@ func (p *pagesTest) kubectl(t *testing.T) {
 			t.Errorf("may alice %s: %s, want %s", permission, out, want)
 		}
 	}
+	one.RunBlock(t, "secure.md", "kubectl-revoke", nil)
+	one.AwaitOutput(t, "KUBECONFIG=/root/alice.yaml kelp kubectl get pods 2>&1 | grep -o 'must be logged in' | uniq", "must be logged in")
 	one.RunBlock(t, "start.md", "kubectl-address", nil)
 	if out := one.MustShell(t, "grep 'server: ' /root/kelp.yaml"); !strings.Contains(out, "https://kelp.example.com:6443") {
 		t.Errorf("the kubeconfig has %s", out)

@@ -56,6 +56,7 @@ const (
 	LoadBalancer       = "loadbalancer" // an agent's connections to the API servers
 	LostNodes          = "lost-nodes"   // puts them back into service
 	MachineRegistry    = "machine-registry"
+	UserCertificates   = "user-certificates"
 	EphemeralNodes     = "ephemeral-nodes"
 	NodeFinalizers     = "node-finalizers" // releases the Nodes of etcd members after a restore into SQLite
 	ReplicaSpread      = "replica-spread"  // moves a replica if all are on one node

@@ -43,6 +43,10 @@ func kelpRoles() []rbacv1.ClusterRole {
 			},
 			Verbs: []string{"get"},
 		}},
+	}, {
+		// For users to bind to people. All commands that a server runs for a kubeconfig only read.
+		ObjectMeta: metav1.ObjectMeta{Name: "kelp:read-only"},
+		Rules:      []rbacv1.PolicyRule{{NonResourceURLs: []string{"/v1-kelp/commands/*"}, Verbs: []string{"post"}}},
 	}}
 }
 

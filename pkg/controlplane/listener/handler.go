@@ -54,7 +54,7 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 		writeStatus(w, http.StatusServiceUnavailable, "the Kubernetes API server is starting")
 		return
 	}
-	if !s.checkNode(w, r) {
+	if !s.checkNode(w, r) || !s.checkUser(w, r) {
 		return
 	}
 	ctx, cancel := context.WithCancel(r.Context())

@@ -17,6 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
+	"github.com/kelp-project/kelp/pkg/cluster/users"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
 	"github.com/kelp-project/kelp/pkg/internal/servehttp2"
@@ -52,6 +53,8 @@ type Options struct {
 	API *latest.Value[API]
 	// Machines is the machine registry. If it is nil, all nodes' certificates are accepted.
 	Machines *registry.Cache
+	// Users knows the revoked certificates of users. If it is nil, none is revoked.
+	Users *users.Guard
 	// PingHeader, if set, adds to the header of responses to /ping.
 	PingHeader func(http.Header)
 }
@@ -141,6 +144,7 @@ func (s *Server) Run(ctx context.Context) error {
 	evicting, stop := context.WithCancel(ctx)
 	defer stop()
 	background.Go(func() { s.closeEvicted(evicting, l) })
+	background.Go(func() { s.closeRevoked(evicting, l) })
 
 	server := s.server(ctx)
 	if err := servehttp2.Enable(server); err != nil {

@@ -155,6 +155,9 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 		deps.KubeClient, deps.HeartbeatClient = external.client(deps.KubeClient), external.client(deps.HeartbeatClient)
 	}
 	deps.KubeClient = k.rejection.client(deps.KubeClient)
+	if err := authenticateClients(ctx, server, deps); err != nil {
+		return err
+	}
 	coordinator := shutdown.Attach(ctx, deps, stop)
 	wg.Go(func() { coordinator.Run(ctx) })
 	wg.Go(func() { guard.run(ctx) })
