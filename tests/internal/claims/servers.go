@@ -42,6 +42,11 @@ var servers = []Claim{
 	{Name: "TestCertificateRotate", Packages: []string{"pkg/pki"}},
 	{Name: "TestKubeconfigForOtherMachines", Packages: []string{"pkg/pki"}},
 	{Name: "TestSecretsAreEncrypted", Packages: []string{"pkg/controlplane/secretsencryption", "pkg/cluster/rotation"}},
+	{
+		Name: "TestAccessIsTakenBack", Packages: []string{"pkg/cluster/users", "pkg/controlplane/baseline"},
+		Files: []string{"pkg/controlplane/listener/revocation.go", "pkg/node/kubelet/clients.go"},
+	},
+	{Name: "TestDefaultServerExposesOnlyWhatTheModelLists", Files: []string{"pkg/node/network/strangers.go", "pkg/node/network/strangers_rules.go"}},
 	{Name: "TestNoUnexpectedPorts", Packages: []string{"pkg/server"}},
 	{Name: "TestAnonymousClientsAreRejected", Packages: []string{"pkg/controlplane/apiserver", "pkg/controlplane/listener"}},
 	{Name: "TestRequestedServerNameDoesNotChangeCertificate", Packages: []string{"pkg/controlplane/listener"}},
