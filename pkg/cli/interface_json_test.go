@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
+	"github.com/kelp-project/kelp/pkg/cluster/users"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/secretsencryption"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
@@ -45,6 +46,7 @@ var jsonOutputs = map[string]any{
 	"kelp image list":             []imagestore.Status{},
 	"kelp ingress check":          ingressOutput{},
 	"kelp ingress list":           []sites.Site{},
+	"kelp kubeconfig list":        []users.Certificate{},
 	"kelp node list":              []status.Node{},
 	"kelp secrets-encrypt status": secretsencryption.Status{},
 	"kelp snapshot list":          []store.Entry{},

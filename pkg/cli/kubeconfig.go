@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -74,8 +73,7 @@ func printKubeconfig(c *cli.Context) error {
 	if export.Address, err = apiAddress(cfg, c.String("server")); err != nil {
 		return err
 	}
-	export.Issued = func(issued *x509.Certificate) { recordCertificate(c, cfg, issued) }
-	text, err := pki.New(cfg).Export(export)
+	text, err := exportAndRecord(c, cfg, export)
 	if err != nil {
 		return err
 	}

@@ -45,15 +45,24 @@ Examples:
 	}
 }
 
-// recordCertificate only warns of a failure. A certificate that is not listed can still be revoked.
-func recordCertificate(c *cli.Context, cfg config.Config, issued *x509.Certificate) {
+// exportAndRecord returns a new kubeconfig, also if its certificate cannot be recorded. It can still be revoked.
+func exportAndRecord(c *cli.Context, cfg config.Config, export pki.Export) ([]byte, error) {
+	var issued *x509.Certificate
+	export.Issued = func(certificate *x509.Certificate) { issued = certificate }
+	text, err := pki.New(cfg).Export(export)
+	if err != nil {
+		return nil, err
+	}
 	documents := state.Open(cfg)
 	defer documents.Close()
 	ctx, cancel := context.WithTimeout(c.Context, recordTimeout)
 	defer cancel()
 	if err := users.Record(ctx, documents, issued); err != nil {
 		fmt.Fprintf(c.App.ErrWriter, "kelp kubeconfig list will not show this certificate: %v\n", explainTimeout(err))
+		export.Exact = true // without a record, only its date shows that it is newer than a revocation
+		return pki.New(cfg).Export(export)
 	}
+	return text, nil
 }
 
 func listKubeconfigs(c *cli.Context) error {

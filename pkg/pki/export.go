@@ -28,6 +28,8 @@ type Export struct {
 	Validity time.Duration
 	// Namespace is that of the context, or "".
 	Namespace string
+	// Exact makes the certificate valid from now. Otherwise it allows for clocks that are behind.
+	Exact bool
 	// Issued, if set, is called with the new certificate.
 	Issued func(*x509.Certificate)
 }
@@ -118,7 +120,7 @@ func (e *Engine) credentials(x Export, found map[string]Found) (chain []*x509.Ce
 	if err != nil {
 		return nil, nil, fmt.Errorf("issue certificate of %s: %w", entry.CN, err)
 	}
-	i := &issuer{found: found, now: e.now()}
+	i := &issuer{found: found, now: e.now(), exact: x.Exact}
 	chain, err = i.signPublic(entry, signer.Public())
 	if err != nil {
 		return nil, nil, fmt.Errorf("issue certificate of %s: %w", entry.CN, err)

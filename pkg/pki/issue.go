@@ -31,6 +31,8 @@ const (
 type issuer struct {
 	found map[string]Found
 	now   time.Time
+	// exact makes certificates valid from now, and not from earlier.
+	exact bool
 }
 
 // applyAll issues certificates that do not sign each other, in parallel. If one fails, the others
@@ -138,6 +140,9 @@ func (i *issuer) template(e Entry) *x509.Certificate {
 		ExtKeyUsage:           extKeyUsage(e.Usage),
 		DNSNames:              e.DNS,
 		BasicConstraintsValid: true,
+	}
+	if i.exact {
+		c.NotBefore = i.now.UTC()
 	}
 	if e.Usage == CA {
 		c.NotBefore = caValidFrom(i.now, version.Made())
