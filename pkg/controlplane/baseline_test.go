@@ -27,15 +27,16 @@ const (
 
 // workloads has the fields of each kind with a pod, by the path of its resource. SPEC stands for that of the pod.
 var workloads = map[string]string{
-	"/api/v1/pods":                   `apiVersion: v1, kind: Pod, spec: SPEC`,
-	"/api/v1/podtemplates":           `apiVersion: v1, kind: PodTemplate, template: ` + oneApp,
-	"/api/v1/replicationcontrollers": `apiVersion: v1, kind: ReplicationController, spec: {replicas: 0, template: ` + oneApp + `}`,
-	"/apis/apps/v1/deployments":      `apiVersion: apps/v1, kind: Deployment, spec: {selector: {matchLabels: {app: a}}, template: ` + oneApp + `}`,
-	"/apis/apps/v1/replicasets":      `apiVersion: apps/v1, kind: ReplicaSet, spec: {selector: {matchLabels: {app: a}}, template: ` + oneApp + `}`,
-	"/apis/apps/v1/statefulsets":     `apiVersion: apps/v1, kind: StatefulSet, spec: {selector: {matchLabels: {app: a}}, template: ` + oneApp + `}`,
-	"/apis/apps/v1/daemonsets":       `apiVersion: apps/v1, kind: DaemonSet, spec: {selector: {matchLabels: {app: a}}, template: ` + oneApp + `}`,
-	"/apis/batch/v1/jobs":            `apiVersion: batch/v1, kind: Job, spec: {template: ` + oneRun + `}`,
-	"/apis/batch/v1/cronjobs":        `apiVersion: batch/v1, kind: CronJob, spec: {schedule: "@yearly", jobTemplate: {spec: {template: ` + oneRun + `}}}`,
+	"/api/v1/pods":                      `apiVersion: v1, kind: Pod, spec: SPEC`,
+	"/api/v1/podtemplates":              `apiVersion: v1, kind: PodTemplate, template: ` + oneApp,
+	"/api/v1/replicationcontrollers":    `apiVersion: v1, kind: ReplicationController, spec: {replicas: 0, template: ` + oneApp + `}`,
+	"/apis/apps/v1/deployments":         `apiVersion: apps/v1, kind: Deployment, spec: {selector: {matchLabels: {app: a}}, template: ` + oneApp + `}`,
+	"/apis/apps/v1/replicasets":         `apiVersion: apps/v1, kind: ReplicaSet, spec: {selector: {matchLabels: {app: a}}, template: ` + oneApp + `}`,
+	"/apis/apps/v1/statefulsets":        `apiVersion: apps/v1, kind: StatefulSet, spec: {selector: {matchLabels: {app: a}}, template: ` + oneApp + `}`,
+	"/apis/apps/v1/daemonsets":          `apiVersion: apps/v1, kind: DaemonSet, spec: {selector: {matchLabels: {app: a}}, template: ` + oneApp + `}`,
+	"/apis/apps/v1/controllerrevisions": `apiVersion: apps/v1, kind: ControllerRevision, revision: 1, data: {spec: {template: ` + oneApp + `}}`,
+	"/apis/batch/v1/jobs":               `apiVersion: batch/v1, kind: Job, spec: {template: ` + oneRun + `}`,
+	"/apis/batch/v1/cronjobs":           `apiVersion: batch/v1, kind: CronJob, spec: {schedule: "@yearly", jobTemplate: {spec: {template: ` + oneRun + `}}}`,
 }
 
 // tenancy has an administrator, and the user alice, whose rights are limited to namespaces.
@@ -135,6 +136,9 @@ func (n tenancy) upgradeLabelsOnlyWhatWouldBreak() {
 		n.namespace(name, c.role, c.subject)
 		must(0, n.apply(n.admin, name, "/apis/apps/v1/daemonsets", "agent", c.pod))(n)
 	}
+	must(0, n.apply(n.admin, "harmless", "/api/v1/pods", "debugger", privilegedPod))(n)
+	finished := []byte(`{"status": {"phase": "Succeeded"}}`)
+	must(n.admin.CoreV1().Pods("harmless").Patch(n.Context(), "debugger", types.MergePatchType, finished, metav1.PatchOptions{}, "status"))(n)
 	level := []byte(`{"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "baseline"}}}`)
 	must(n.admin.CoreV1().Namespaces().Patch(n.Context(), "labelled", types.MergePatchType, level, metav1.PatchOptions{}))(n)
 	n.plane.ready("labels of the upgrade", func(ctx context.Context) error {

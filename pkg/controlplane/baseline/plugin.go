@@ -12,7 +12,6 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/kubernetes/pkg/apis/core"
-	podsecurity "k8s.io/pod-security-admission/admission"
 )
 
 // PluginName is the name of the plugin for disable-admission-plugins.
@@ -52,7 +51,7 @@ func (p *Plugin) Validate(ctx context.Context, a admission.Attributes, o admissi
 		return p.validateNamespace(ctx, a, namespace)
 	}
 	writesContainers := a.GetSubresource() == "" || a.GetSubresource() == "ephemeralcontainers"
-	if !writesContainers || !(podsecurity.DefaultPodSpecExtractor{}).HasPodSpec(a.GetResource().GroupResource()) {
+	if !writesContainers || !describesPods(a.GetResource().GroupResource()) {
 		return nil
 	}
 	if p.mayInKubeSystem(ctx, a, a.GetName()) {

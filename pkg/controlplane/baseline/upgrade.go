@@ -86,7 +86,7 @@ func refusableRequests(ctx context.Context, client kubernetes.Interface, namespa
 			return nil, fmt.Errorf("list %s: %w", resource, err)
 		}
 		_ = meta.EachListItem(list, func(object runtime.Object) error { // it is a list, and nothing fails
-			if found, _ := violations(object); found == "" || isMadeByKubernetes(object.(metav1.Object)) {
+			if found, _ := violations(object); found == "" || isMadeByKubernetes(object.(metav1.Object)) || isLeftover(object) {
 				return nil
 			}
 			for _, verb := range []string{"create", "update", "patch"} {
@@ -118,6 +118,12 @@ func isMadeByKubernetes(object metav1.Object) bool {
 	}
 	isCore := owner.APIVersion == "v1" && (owner.Kind == "ReplicationController" || owner.Kind == "Node")
 	return isCore || owner.APIVersion == "apps/v1" || owner.APIVersion == "batch/v1"
+}
+
+// isLeftover reports whether an object is a finished pod that nothing creates again, such as one of kubectl debug.
+func isLeftover(object runtime.Object) bool {
+	pod, isPod := object.(*corev1.Pod)
+	return isPod && len(pod.OwnerReferences) == 0 && (pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed)
 }
 
 func identityOf(subject rbacv1.Subject, namespaceOfBinding string) authorizationv1.SubjectAccessReviewSpec {

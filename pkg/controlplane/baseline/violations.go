@@ -3,10 +3,13 @@ package baseline
 import (
 	"sync"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/json"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	podsecurity "k8s.io/pod-security-admission/admission"
 	"k8s.io/pod-security-admission/api"
@@ -22,8 +25,18 @@ var evaluator = sync.OnceValue(func() policy.Evaluator {
 	return e
 })
 
+// describesPods reports whether pods are made from the objects of a resource.
+func describesPods(resource schema.GroupResource) bool {
+	return podsecurity.DefaultPodSpecExtractor{}.HasPodSpec(resource) || resource == appsv1.Resource("controllerrevisions")
+}
+
 // violations returns how a pod or a workload in its external version violates the level, or "".
 func violations(object runtime.Object) (string, *corev1.PodSpec) {
+	if revision, isRevision := object.(*appsv1.ControllerRevision); isRevision { // a patch of a StatefulSet, for its older pods
+		set := &appsv1.StatefulSet{}
+		_ = json.Unmarshal(revision.Data.Raw, set) // other controllers store other things
+		object = set
+	}
 	meta, spec, err := podsecurity.DefaultPodSpecExtractor{}.ExtractPodSpec(object)
 	if err != nil || spec == nil { // a ReplicationController can lack a template
 		return "", nil

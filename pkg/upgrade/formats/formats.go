@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/baseline"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
@@ -44,8 +45,18 @@ var migrations = []migration{
 	{to: 8, objects: keepPrivilegedNamespaces},
 }
 
-// keepPrivilegedNamespaces labels no namespace if that would lift a level that the user has set.
+// keepPrivilegedNamespaces labels no namespace if that would lift a level that the user has set. It ends when the
+// first server has confirmed the format, so that a label stays away once an administrator has removed it.
 func keepPrivilegedNamespaces(ctx context.Context, m *Migrator, client kubernetes.Interface) error {
+	confirmed, err := state.List[int](ctx, m.Documents, confirmedDir)
+	if err != nil {
+		return err
+	}
+	for _, format := range confirmed {
+		if format >= 8 {
+			return nil
+		}
+	}
 	if hasDefault, err := m.HasPodSecurityDefault(); hasDefault || err != nil {
 		return err
 	}
