@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/knftables"
 
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/netevents"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
@@ -26,6 +27,9 @@ func (n *Network) dropStrangers(ctx context.Context, own []netip.Addr) error {
 	nft, err := knftables.New(knftables.InetFamily, strangersTable)
 	if err != nil {
 		return fmt.Errorf("use nft: %w", err)
+	}
+	if poll.Forever(ctx, n.checkNoRollback) != nil {
+		return nil // ctx has ended
 	}
 	nodes, err := n.in.Nodes.Open(ctx)
 	if err != nil {
@@ -59,4 +63,13 @@ func (n *Network) dropStrangers(ctx context.Context, own []netip.Addr) error {
 		return nil
 	})
 	return errors.Join(err, group.Wait())
+}
+
+// checkNoRollback fails while a version can come back that would neither update nor delete the rules.
+func (n *Network) checkNoRollback(context.Context) error {
+	const firstFormatWithRules = 8
+	if format, _ := datadir.Format(n.cfg.Paths()); format != datadir.Empty && format < firstFormatWithRules { // an error gives Empty
+		return errors.New("the upgrade is not confirmed")
+	}
+	return nil
 }

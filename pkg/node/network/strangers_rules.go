@@ -95,8 +95,8 @@ func addStrangerRules(tx *knftables.Transaction, n config.Network, nodes peers, 
 			fromOutside = append(fromOutside, f.rules("%s saddr %s accept", n.ClusterCIDRs)...)
 		}
 		vxlan = append(vxlan, fromNodes)
-		// Another node would see the address of this one.
-		forwarded = append(forwarded, fmt.Sprintf("%s %s daddr @%s %s drop", fromPods, f.name, set, vxlanPort))
+		// Another node would see the address of this one, and can have addresses that its Node does not show.
+		forwarded = append(forwarded, f.rules(fromPods+" %s daddr != %s "+vxlanPort+" drop", n.ClusterCIDRs)...)
 	}
 	addChain(tx, &knftables.Chain{Name: "to-pods"}, slices.Concat([]string{
 		"ct state established,related accept", `iifname "lo" accept`, fromPods + " accept", `iifname "flannel*" accept`,
@@ -108,7 +108,7 @@ func addStrangerRules(tx *knftables.Transaction, n config.Network, nodes peers, 
 		}
 		addChain(tx, &knftables.Chain{Name: "to-vxlan"}, slices.Concat([]string{fromPods + " drop", `iifname "flannel*" drop`}, vxlan, []string{"counter drop"}))
 		addChain(tx, hooked("input", knftables.FilterType, knftables.InputHook, knftables.FilterPriority), []string{vxlanPort + " goto to-vxlan"})
-		ranges = append(forwarded, ranges...)
+		addChain(tx, hooked("forward", knftables.FilterType, knftables.ForwardHook, knftables.FilterPriority), forwarded)
 	}
 	addChain(tx, hooked(strangersChain, knftables.FilterType, knftables.PreroutingHook, knftables.DNATPriority+"-20"), ranges)
 	if n.Backend == config.BackendHostGW {
