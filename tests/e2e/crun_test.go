@@ -122,6 +122,7 @@ func checkPodFeaturesWithCrun(t *testing.T, s *scenario.Server) {
 	awaitRuntime(t, s, "privileged", "crun")
 	s.AwaitOutput(t, "kelp kubectl exec privileged -- sh -c 'mount -t tmpfs none /tmp && echo mounted'", "mounted")
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl exec users -- awk '{print $1, ($2 > 0), $3}' /proc/1/uid_map", "0 1 65536")
+	s.AwaitOutput(t, "stat -c %u:%g /dev/null", "0:0")
 
 	awaitRuntime(t, s, "probed", "crun")
 	s.AwaitDiagnosis(t, scenario.Ready, "problem", "probed", "a program whose name has spaces")

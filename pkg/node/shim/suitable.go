@@ -18,10 +18,11 @@ func needsRunc(spec specs.Spec) bool {
 	hasOwnPIDs := slices.Contains(spec.Linux.Namespaces, specs.LinuxNamespace{Type: specs.PIDNamespace})
 	// Upstream (crun 1.21, containerd 2.4): Debian 13 has an AppArmor profile for crun. For a container that may gain no
 	// privileges, crun combines that profile with the container's. containerd's profile does not allow signals to that
-	// combination, so the processes of a database cannot signal each other. In a user namespace, some versions of crun
-	// apply no profile at all. Remove this when both are corrected. TestVirtualMachineWithCgroupV2 fails without it.
+	// combination, so the processes of a database cannot signal each other. Remove this when that is corrected.
+	// TestVirtualMachineWithCgroupV2 fails without it.
+	getsWrongProfile := spec.Process.ApparmorProfile != "" && spec.Process.NoNewPrivileges
+	// Upstream (crun 1.21): in a user namespace, crun gives the host's /dev/null to the root of the container, and some
+	// versions apply no AppArmor profile. Remove this when both are corrected. TestNewInstallationUsesCrun fails without it.
 	hasUserNamespace := slices.ContainsFunc(spec.Linux.Namespaces, func(n specs.LinuxNamespace) bool { return n.Type == specs.UserNamespace })
-	isRestricted := spec.Process.NoNewPrivileges || hasUserNamespace
-	getsWrongProfile := spec.Process.ApparmorProfile != "" && isRestricted
-	return !hasOwnPIDs || getsWrongProfile
+	return !hasOwnPIDs || getsWrongProfile || hasUserNamespace
 }

@@ -16,12 +16,12 @@ func TestContainersThatNeedRunc(t *testing.T) {
 		namespaces namespaces
 		want       bool
 	}{
-		"usual":                  {specs.Process{ApparmorProfile: "default"}, namespaces{own}, false},
-		"restricted":             {specs.Process{ApparmorProfile: "default", NoNewPrivileges: true}, namespaces{own}, true},
-		"user namespace":         {specs.Process{ApparmorProfile: "default"}, namespaces{own, users}, true},
-		"both, without AppArmor": {specs.Process{NoNewPrivileges: true}, namespaces{own, users}, false},
-		"hostPID":                {specs.Process{}, nil, true},
-		"shareProcessNamespace":  {specs.Process{}, namespaces{{Type: specs.PIDNamespace, Path: "/proc/7/ns/pid"}}, true},
+		"usual":                 {specs.Process{ApparmorProfile: "default"}, namespaces{own}, false},
+		"restricted":            {specs.Process{ApparmorProfile: "default", NoNewPrivileges: true}, namespaces{own}, true},
+		"user namespace":        {specs.Process{}, namespaces{own, users}, true},
+		"without AppArmor":      {specs.Process{NoNewPrivileges: true}, namespaces{own}, false},
+		"hostPID":               {specs.Process{}, nil, true},
+		"shareProcessNamespace": {specs.Process{}, namespaces{{Type: specs.PIDNamespace, Path: "/proc/7/ns/pid"}}, true},
 	} {
 		if got := needsRunc(specs.Spec{Process: &c.process, Linux: &specs.Linux{Namespaces: c.namespaces}}); got != c.want {
 			t.Errorf("%s: got %v", name, got)
