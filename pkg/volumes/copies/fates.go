@@ -107,7 +107,7 @@ func (f Facts) fateOfEntry(c Copy, needed volumedir.Why, isLast bool) volumedir.
 	case f.awaitsReview(c):
 		return keep(volumedir.WhyClaimIsBack)
 	case needed != "":
-		return volumedir.Fate{Kind: volumedir.LastResort, Why: needed}
+		return keep(needed)
 	case c.Entry.Reason == volumedir.ClaimDeleted:
 		return expiring(volumedir.WhyDeleted, left)
 	}

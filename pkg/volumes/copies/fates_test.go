@@ -66,7 +66,7 @@ func TestFatesOfCopies(t *testing.T) {
 		"data of a lost node":  {func(p *claimPast) { old(p).Reason = volumedir.NodeLost }, "trash a: keep diverged"},
 		"an unknown reason":    {func(p *claimPast) { old(p).Reason = "later"; p.withoutClaim() }, "trash a: keep unreadable"},
 		"a claim waits":        {func(p *claimPast) { old(p); p.backedUp("a", 99*day, 3*day); p.pending() }, "backup a: keep awaited, trash a: keep awaited"},
-		"a claim is empty":     {func(p *claimPast) { old(p); p.backedUp("a", 99*day, 3*day) }, "backup a: keep lacked, trash a: last-resort lacked"},
+		"a claim is empty":     {func(p *claimPast) { old(p); p.backedUp("a", 99*day, 3*day) }, "backup a: keep lacked, trash a: keep lacked"},
 		"two losses":           {func(p *claimPast) { old(p); p.deleted("b", "home", 199*day, 100*day); p.pending() }, "trash a: keep awaited, trash b: keep awaited"},
 		"a restored cluster":   {func(p *claimPast) { p.deleted("1", "home", 99*day, 8*day); p.Retention.Restored = p.Now }, "trash 1: keep claim-is-back"},
 

@@ -42,7 +42,7 @@ type Sweeper struct {
 	recorded         time.Time          // the last call of recordAges that wrote
 	refusals         map[string]refusal // by ID
 	inquiry          inquiry            // of this pass
-	recall           recall
+	nextRecall       time.Time
 	// purges has a problem for each entry with the former data of a claim that a full disk has deleted.
 	purges []health.Problem
 }

@@ -16,20 +16,18 @@ import (
 // reportPurgeFor is how long a node reports that it has deleted the former data of a claim that was created again.
 const reportPurgeFor = 24 * time.Hour
 
-// recall is the state of recallFormerData.
-type recall struct {
-	next   time.Time
-	isDone bool
-}
+// recallPause is the time between two questions of recallFormerData. Each makes a server list the trash of all nodes.
+const recallPause = 10 * time.Minute
 
-// recallFormerData asks once which entries are the former data of claims, because a restart forgets the refusals.
-// Otherwise such an entry would age while its claim waits. It deletes nothing, and leaves the servers time to start.
+// recallFormerData asks which young entries are the former data of claims. Otherwise they would age while their
+// claims wait, and a full disk could delete them while no server responds. It deletes nothing, and leaves the servers
+// time to start.
 func (s *Sweeper) recallFormerData(ctx context.Context, now time.Time) {
-	if s.recall.isDone || now.Before(s.recall.next) {
+	if now.Before(s.nextRecall) {
 		return
 	}
-	isFirstPass := s.recall.next.IsZero()
-	s.recall.next = now.Add(refusalPause)
+	isFirstPass := s.nextRecall.IsZero()
+	s.nextRecall = now.Add(refusalPause)
 	if isFirstPass {
 		return
 	}
@@ -45,7 +43,7 @@ func (s *Sweeper) recallFormerData(ctx context.Context, now time.Time) {
 			}
 		}
 	}
-	s.recall.isDone = true
+	s.nextRecall = now.Add(recallPause)
 }
 
 // hasSuccessor reports whether an entry has data, and this node has a volume for a claim with the same name.
@@ -64,7 +62,7 @@ func (s *Sweeper) reclaimEarly(ctx context.Context, e volumedir.Entry, fate volu
 		s.purges = append(s.purges, health.Problem{
 			Code:   health.VolumePurgedEarly,
 			Object: e.Claim,
-			Cause:  fmt.Sprintf("the disk was full, so kelp has deleted the former data of %s from the trash, although that claim was created again without it", e.Claim),
+			Cause:  fmt.Sprintf("the disk was full and no server responded, so kelp has deleted the former data of %s from the trash, although that claim was created again without it", e.Claim),
 			Remedy: "free some space; kelp volume list " + e.Claim + " shows whether a backup has that data",
 			Since:  now,
 		})

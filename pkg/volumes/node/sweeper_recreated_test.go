@@ -20,7 +20,7 @@ func TestFormerDataOfRecreatedClaimGoesLastWithAlert(t *testing.T) {
 	s.warn = func(context.Context, string) {}
 	s.Ask = answering(func(e volumedir.Entry) volumedir.Fate {
 		if e.Claim == "shop/recreated" {
-			return volumedir.Fate{Kind: volumedir.LastResort, Why: volumedir.WhyLacked}
+			return volumedir.Fate{Kind: volumedir.LastResort, Why: volumedir.WhyNoServer}
 		}
 		return mayGo
 	})
@@ -65,6 +65,28 @@ func TestFullDiskWithoutServerRecognizesRecreatedClaim(t *testing.T) {
 	s.short = func(string, int64) (bool, error) { return len(left()) > 1, nil }
 	must(t, s.sweep(t.Context(), time.Now()))
 	if !slices.Equal(left(), []string{"recreated"}) {
+		t.Errorf("%q are left", left())
+	}
+}
+
+func TestFullDiskWithoutServerKeepsDataOfClaimThatBeganToWaitLater(t *testing.T) {
+	t.Parallel()
+	s, left := sweeperWith(t, "awaited", "gone")
+	s.warn = func(context.Context, string) {}
+	s.Ask = answering(func(volumedir.Entry) volumedir.Fate { return mayGo })
+	now := time.Now()
+	must(t, s.sweep(t.Context(), now), s.sweep(t.Context(), now.Add(refusalPause)))
+	s.Ask = answering(func(e volumedir.Entry) volumedir.Fate {
+		if e.Claim == "shop/awaited" {
+			return volumedir.Fate{Kind: volumedir.Keep, Why: volumedir.WhyAwaited}
+		}
+		return mayGo
+	})
+	must(t, s.sweep(t.Context(), now.Add(refusalPause+recallPause)))
+	s.Ask = noServer
+	s.short = func(string, int64) (bool, error) { return true, nil }
+	must(t, s.sweep(t.Context(), now.Add(time.Hour)))
+	if !slices.Equal(left(), []string{"awaited"}) {
 		t.Errorf("%q are left", left())
 	}
 }
