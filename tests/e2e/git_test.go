@@ -73,8 +73,7 @@ func TestRepositoryIsAppliedAndPruned(t *testing.T) {
 	commitObjects(t, s, class)
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl get pv,pvc -o name", "")
 	commitObjects(t, s, repository)
-	s.AwaitPod(t, "default", "app=site", 2*scenario.PodUp)
-	s.AwaitDiagnosis(t, scenario.VolumesBack, "warning", "default/pages was created again").Follow(t, "kelp volume undelete")
+	s.AwaitDiagnosis(t, scenario.VolumesBack, "problem", "volumes: PersistentVolumeClaim default/pages was created again, and waits").Follow(t, "kelp volume undelete")
 	s.AwaitSite(t, "newest")
 	checkNoDrift(t, s)
 
