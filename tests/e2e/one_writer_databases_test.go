@@ -87,7 +87,7 @@ spec:
     - sh
     - -c
     - |
-      get() { wget -qO- -T 20 http://web:8080 2>/dev/null; }
+      get() { timeout 20 wget -qO- http://web:8080 2>/dev/null; }
       until get; do sleep 1; done
       while sleep 0.2; do get || get || get || echo outage; done
 `
