@@ -117,6 +117,7 @@ func imitateK3s(t *testing.T, old *scenario.Server) string {
 	old.MustWriteFile(t, "/etc/rancher/k3s/registries.yaml", "mirrors:\n  docker.io:\n    endpoint: [https://registry.example:5000]\n")
 	old.MustWriteFile(t, "/var/lib/rancher/k3s/server/manifests/shop.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: owned, namespace: shop, labels: {from: manifest}}\n")
 	old.AwaitOutputWithin(t, 2*scenario.PodUp, "kelp kubectl -n shop get deploy,sts -o jsonpath='{.items[*].status.readyReplicas}'", "2 1")
+	old.AwaitOutput(t, "kelp kubectl -n shop get pvc media -o jsonpath={.status.phase}", "Bound")
 	old.MustShell(t, "for dir in "+scenario.DataDir+"/storage/*_shop_*; do { echo $dir; seq 500000; } >$dir/file; chown 999 $dir/file; done")
 	return old.MustShell(t, migratedState)
 }
