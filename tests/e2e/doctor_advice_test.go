@@ -83,7 +83,7 @@ func mendRetainedVolume(t *testing.T, s *scenario.Server) {
 	s.MustKubectl(t, "annotate", "--overwrite", "pv", volume, "backup.kelp.io/origin-created=2020-01-01T00:00:00Z")
 	s.MustKubectl(t, "-n", "keep", "delete", "pod,pvc", "--all")
 	s.Apply(t, fmt.Sprintf(scenario.PodWithVolume, "second"))
-	mendWith(t, s, "problem volumes: PersistentVolumeClaim keep/disk was created again, and waits for its former data", "patch pv")
+	mendWith(t, s, "warning volumes: PersistentVolumeClaim keep/disk was created again, and waits for its former data", "patch pv")
 	s.AwaitPod(t, "keep", "app=second", 2*scenario.PodUp)
 	if got := s.MustKubectl(t, "-n", "keep", "exec", "second", "--", "cat", "/data/file"); got != "precious" {
 		t.Errorf("the pod reads %q from the retained volume", got)

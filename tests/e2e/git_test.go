@@ -73,7 +73,7 @@ func TestRepositoryIsAppliedAndPruned(t *testing.T) {
 	commitObjects(t, s, class)
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp kubectl get pv,pvc -o name", "")
 	commitObjects(t, s, repository)
-	s.AwaitDiagnosis(t, scenario.VolumesBack, "problem", "volumes: PersistentVolumeClaim default/pages was created again, and waits").Follow(t, "kelp volume undelete")
+	s.AwaitDiagnosis(t, scenario.VolumesBack, "warning", "volumes: PersistentVolumeClaim default/pages was created again, and waits").Follow(t, "kelp volume undelete")
 	s.AwaitSite(t, "newest")
 	checkNoDrift(t, s)
 
