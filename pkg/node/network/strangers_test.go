@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,7 +18,9 @@ import (
 	"sigs.k8s.io/knftables"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/nettest"
+	"github.com/kelp-project/kelp/pkg/node/network/podlink"
 )
 
 func closeNetwork(t *testing.T, n config.Network, nodes ...*corev1.Node) {
@@ -115,5 +119,72 @@ func TestOnlyKnownSourcesReachPods(t *testing.T) {
 		n.AllowedSources = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24"), netip.MustParsePrefix("2001:db8::/64")}
 		closeNetwork(t, n)
 		expect(all)
+	}
+}
+
+// connectNamespace creates a network namespace behind an interface of this one, which is its router. Their addresses are
+// subnet.1 and subnet.2. It returns the command that runs a program there.
+func connectNamespace(t *testing.T, link, subnet string) string {
+	t.Helper()
+	other := exec.CommandContext(t.Context(), "tail", "-f", "/dev/null")
+	other.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+	if err := other.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = other.Wait() }) // it is killed
+	there := fmt.Sprintf("nsenter -n -t %d", other.Process.Pid)
+	runIn(t, fmt.Sprintf(`set -e; ip link add %[1]s type veth peer name eth0 netns %[3]d; ip link set %[1]s up; ip address add %[2]s.1/24 dev %[1]s
+		%[4]s sh -ec 'ip link set eth0 up; ip address add %[2]s.2/24 dev eth0; ip route add default via %[2]s.1'`, link, subnet, other.Process.Pid, there))
+	return there
+}
+
+func TestPodsCannotSendToVXLANOfNodes(t *testing.T) {
+	t.Parallel()
+	if !nettest.Isolate(t, "ip", "nft", "nsenter", "bash") {
+		return
+	}
+	pod := connectNamespace(t, podlink.Prefix+"0", "10.42.0")
+	runIn(t, "echo 1 >/proc/sys/net/ipv4/ip_forward")
+	closeNetwork(t, config.Default().Network, nodeAt("192.0.2.1"), nodeAt("192.0.2.2"))
+	for _, c := range []struct {
+		what, there, address string
+		arrives              bool
+	}{
+		{"its node", "", "10.42.0.1", false},
+		{"another node", connectNamespace(t, "uplink", "192.0.2"), "192.0.2.2", false},
+		{"another pod", connectNamespace(t, podlink.Prefix+"1", "10.42.1"), "10.42.1.2", true},
+	} {
+		runIn(t, c.there+` nft 'add table ip seen; add set ip seen ports { type inet_service; flags dynamic; }
+			add chain ip seen in { type filter hook input priority 100; }; add rule ip seen in add @ports { udp dport }'`)
+		var ports string
+		eventually(t, func() error { // the second packet shows that the first one has had its chance
+			runIn(t, pod+` bash -c 'for port in 8472 9000; do echo >/dev/udp/`+c.address+`/$port; done'`)
+			if ports = runIn(t, c.there+" nft list set ip seen ports"); !strings.Contains(ports, "9000") {
+				return fmt.Errorf("no packet has reached %s", c.what)
+			}
+			return nil
+		})
+		if strings.Contains(ports, "8472") != c.arrives {
+			t.Errorf("%s got packets for these ports: %s", c.what, ports)
+		}
+	}
+}
+
+func TestRulesWaitUntilAnUpgradeIsConfirmed(t *testing.T) {
+	t.Parallel()
+	cfg := config.Default()
+	cfg.DataDir = t.TempDir()
+	n, paths := New(cfg, Inputs{}), cfg.Paths()
+	if err := n.checkNoRollback(t.Context()); err != nil {
+		t.Errorf("a new machine: %v", err)
+	}
+	if err := errors.Join(os.MkdirAll(filepath.Dir(paths.AgentTLS), 0o700), os.WriteFile(paths.FormatFile, []byte(`{"format": 7}`), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if n.checkNoRollback(t.Context()) == nil {
+		t.Error("a rollback to format 7 would leave rules behind")
+	}
+	if err := errors.Join(datadir.WriteFormat(paths), n.checkNoRollback(t.Context())); err != nil {
+		t.Errorf("after the confirmation: %v", err)
 	}
 }
