@@ -79,7 +79,7 @@ func portsOf(e evidence.Evidence, verdicts []verdict.Verdict) (list []port) {
 // selectsClients reports whether a Service may accept one server and reject another server. A change of the
 // leader would then look like a failure.
 func selectsClients(s *corev1.Service, pods []*corev1.Pod, policies []networkingv1.NetworkPolicy) bool {
-	if len(s.Spec.LoadBalancerSourceRanges) > 0 || s.Annotations[corev1.AnnotationLoadBalancerSourceRangesKey] != "" {
+	if len(apis.SourceRanges(s)) > 0 {
 		return true
 	}
 	for _, policy := range policies {

@@ -45,7 +45,7 @@ func newSourceRanges(rules upstream.Provider) *sourceRanges {
 // hasRanges reports whether a Service has source ranges, and asks for no other load balancer than kelp's. Another
 // load balancer may reach the node ports from addresses of its own.
 func hasRanges(s *corev1.Service) bool {
-	return apis.SelectsServiceLB(s) && len(s.Spec.LoadBalancerSourceRanges) > 0
+	return apis.SelectsServiceLB(s) && len(apis.SourceRanges(s)) > 0
 }
 
 // configure sets whether kelp's load balancer runs, and the addresses on which node ports are open.
@@ -153,7 +153,9 @@ func (r *sourceRanges) forget(slice *discoveryv1.EndpointSlice) {
 
 // split returns a Service without its node ports, and the twin that serves them. The twin is nil if there are none.
 func split(s *corev1.Service, addresses []netip.Addr) (rest, twin *corev1.Service) {
-	rest, twin = s.DeepCopy(), s.DeepCopy()
+	rest = s.DeepCopy()
+	rest.Spec.LoadBalancerSourceRanges = apis.SourceRanges(rest) // kube-proxy reads only the field
+	twin = rest.DeepCopy()
 	twin.Name += twinSuffix
 	twin.Spec.Type = corev1.ServiceTypeNodePort // The Service itself answers the health checks.
 	twin.Spec.Ports, twin.Spec.ExternalIPs, twin.Status.LoadBalancer.Ingress = nil, nil, nil

@@ -105,6 +105,11 @@ func TestNodePortsGetTheSourceRangesOfTheirService(t *testing.T) {
 		}, "10.0.0.2:30432 for [192.0.2.0/24] to []"},
 		{"two ports again", func() { change(func(s *corev1.Service) { s.Spec.Ports[0].Port = 5432 }) },
 			"10.0.0.2:30432 for [192.0.2.0/24] to []; 10.0.0.2:5432 for [192.0.2.0/24] to []"},
+		{"the annotation instead of the field", func() {
+			change(func(s *corev1.Service) {
+				s.Spec.LoadBalancerSourceRanges, s.Annotations = nil, map[string]string{corev1.AnnotationLoadBalancerSourceRangesKey: "192.0.2.0/25, 10.1.0.0/16"}
+			})
+		}, "10.0.0.2:30432 for [192.0.2.0/25 10.1.0.0/16] to []; 10.0.0.2:5432 for [192.0.2.0/25 10.1.0.0/16] to []"},
 		{"deleted", func() { r.OnServiceDelete(db) }, ""},
 	} {
 		step.do()

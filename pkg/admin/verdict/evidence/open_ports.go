@@ -60,7 +60,7 @@ func ServicePorts(cfg config.Config, services []corev1.Service, own netip.Addr) 
 		if !slices.ContainsFunc(s.Spec.ClusterIPs, func(ip string) bool { return strings.Contains(ip, ":") == own.Is6() }) {
 			continue
 		}
-		ranges := s.Spec.LoadBalancerSourceRanges
+		ranges := apis.SourceRanges(s)
 		forAll := len(ranges) == 0 || slices.ContainsFunc(ranges, func(r string) bool { return strings.HasSuffix(r, "/0") })
 		isOurs := !cfg.Disabled(names.ServiceLB) && apis.SelectsServiceLB(s)
 		for _, p := range s.Spec.Ports {
