@@ -13,7 +13,8 @@ var (
 	controllerPrefix = regexp.MustCompile(`(^|\.)(` +
 		`ingress\.(kubernetes|k8s|cilium|pomerium)\.io|ingress\.(citrix|appscode)\.com|ingress\.bluemix\.net|` +
 		`(nginx|haproxy)\.(org|com)|(nginx|traefik|haproxy)\.(kubernetes\.)?io|traefik\.containo\.us|haproxy-ingress\.github\.io|haproxy\.router\.openshift\.io|` +
-		`konghq\.com|projectcontour\.io|contour\.heptio\.com|apisix\.apache\.org|zalando\.org|getambassador\.io|higress\.io|k8s\.ngrok\.com` +
+		`konghq\.com|projectcontour\.io|contour\.heptio\.com|apisix\.apache\.org|zalando\.org|getambassador\.io|higress\.io|k8s\.ngrok\.com|` +
+		`virtual-server\.f5\.com|(nginx|traefik)\.ingress\.io` +
 		`)/$|^traefik\.$`)
 
 	// accessKey matches the parts of keys that are about passwords, logins, client certificates, lists of addresses, and
@@ -21,17 +22,23 @@ var (
 	accessKey = regexp.MustCompile(`auth|jwt|oidc|htpasswd|^satisfy|` +
 		`clientca($|[^c])|clientcert|verifyclient|mtls|tlsoption|` +
 		`(white|allow|black|block|deny)list|sourcerange|(allowed|denied|blocked)(users|groups|domains|ips|cidrs|source)|inboundcidr|ipfilter|iprestriction|` +
+		`allowedidp|securitygroup|useprivateip|^modules$|` +
 		`middleware|plugin|^(traffic)?polic(y|ies)$|access(control)?(policy|list)`)
 	// otherKey matches the keys that contain such a part, but mean something else, such as the exceptions of a rate limit.
 	otherKey = regexp.MustCompile(`limit(white|allow)list|authors?$`)
 	// misspellable are the keys whose typing errors count, too.
 	misspellable = []string{"authurl", "authtype", "authsecret", "authsignin", "authtlssecret", "routermiddlewares", "routertlsoptions"}
 
+	// limitingValue matches the settings that limit access only with some values, as KEY=VALUE.
+	limitingValue = regexp.MustCompile(`(?is)^(scheme=\s*internal\s*$|conditions[^=]*=.*source-ip)`)
+
 	// codeKey matches the keys whose value is a configuration in the language of the controller.
-	codeKey = regexp.MustCompile(`snippet|^config(backend|frontend|server)$|^skipper(filter|predicate)$`)
+	codeKey = regexp.MustCompile(`snip+[ei]t|^config(backend|frontend|server)$|^skipper(filter|predicate)$`)
+	// harmlessCode matches the comments in such a configuration, and the statements that only set a header.
+	harmlessCode = regexp.MustCompile(`(?m)^\s*#.*|;\s*#.*|\b(add_header|more_set_headers|proxy_set_header|(set|add)-header)\s("[^"\n]*"|'[^'\n]*'|[^;\n])*`)
 	// rejectingCode matches such a configuration of nginx, HAProxy or Skipper if it can reject a request.
 	rejectingCode = regexp.MustCompile(`(?is)(^|[\s;{])(allow|deny|reject|tarpit|silent-drop|return|auth(_\w+)?|satisfy|limit_except|internal|secure_link\w*|` +
-		`\w+_by_lua\w*|ssl_verify_client|include)([\s;]|$)|\bif\s*\(.*\brewrite\b|(auth\w*|source\w*|clientip)\(`)
+		`\w+_by_lua\w*|ssl_verify_client|include)([\s;]|$)|\bif\s*\(.*\brewrite\b|\bredirect\s+location\s.*\bunless\b|(auth\w*|jwt\w*|source\w*|clientip)\(`)
 	// blockingRule matches a configuration of ModSecurity with a rule of its own that rejects requests.
 	blockingRule = regexp.MustCompile(`(?is)SecRuleEngine\s+On\b.*\bSecRule\s.*\b(deny|drop|block)\b`)
 
@@ -60,12 +67,12 @@ func isAboutAccess(name, value string) bool {
 	switch {
 	case !isController || otherKey.MatchString(key):
 		return false
-	case accessKey.MatchString(key) || isTypoOf(key, 1, misspellable...):
+	case accessKey.MatchString(key) || isTypoOf(key, 1, misspellable...) || limitingValue.MatchString(key+"="+value):
 		return true
 	case strings.HasPrefix(key, "modsecurity"):
 		return blockingRule.MatchString(value)
 	}
-	return codeKey.MatchString(key) && rejectingCode.MatchString(value)
+	return codeKey.MatchString(key) && rejectingCode.MatchString(harmlessCode.ReplaceAllString(value, ";"))
 }
 
 func isTypoOf(text string, mistakes int, words ...string) bool {

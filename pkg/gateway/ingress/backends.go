@@ -89,9 +89,7 @@ func (c *compiler) resolve(b networkingv1.IngressBackend) (routing.Backend, erro
 }
 
 func (c *compiler) resolvePort(s *corev1.Service, wanted networkingv1.ServiceBackendPort) (routing.Backend, error) {
-	if c.route.Kind == ingressKind && hasMiddlewares(s) {
-		err := fmt.Errorf("the Middlewares of the Service %s may limit access and are not supported: move them to router.middlewares", s.Name)
-		c.closures = append(c.closures, closure{err.Error(), traefikPrefix + "service.middlewares"})
+	if err := c.checkService(s); err != nil {
 		return routing.Backend{}, err
 	}
 	selected := func(p corev1.ServicePort) bool {
@@ -129,16 +127,6 @@ func (c *compiler) resolvePort(s *corev1.Service, wanted networkingv1.ServiceBac
 		}
 	}
 	return backend, err
-}
-
-// hasMiddlewares reports whether a Service asks for Middlewares for all its requests.
-func hasMiddlewares(s *corev1.Service) bool {
-	for name := range s.Annotations {
-		if strings.EqualFold(name, traefikPrefix+"service.middlewares") {
-			return true
-		}
-	}
-	return false
 }
 
 // annotationsOf returns the annotations of a Service. Traefik ignores the case of their names, as in

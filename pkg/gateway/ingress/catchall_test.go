@@ -48,6 +48,6 @@ func TestIngressesWithoutClassKeepTheLimitsOfTraefik(t *testing.T) {
 	office := middleware("office", "ipAllowList: {sourceRange: [10.0.0.1]}")
 	behaviors{
 		"in any case of letters": {withoutClass(ingressWith("kelp", "t/router.Middlewares: office")) + office, "GET / => status 403"},
-		"also those of Services": {withoutClass(ingressWith("kelp", "")) + service, "GET / => status 503\nevent => Middlewares of the Service"},
+		"also those of Services": {withoutClass(ingressWith("kelp", "")) + service, "GET / => status 503\nevent => service.Middlewares of the Service web"},
 	}.run(t)
 }

@@ -69,7 +69,7 @@ func TestLimitsOfAccessAreNotLostSilently(t *testing.T) {
 		"false overrides a resolver":                          {ingressWith("traefik", "t/router.tls: 'false', t/router.tls.certresolver: a"), "GET / => web got"},
 		"another value is reported":                           {ingressWith("traefik", "t/router.tls: 'yes'"), "GET / => web got\nevent => HTTP stays on"},
 		"a misspelled annotation (parseRouterConfig)":         {ingressWith("traefik", "t/router.middleware: default-auth@kubernetescrd"), "GET / => status 503\nevent => router.middleware may"},
-		"Middlewares of a Service (loadService)":              {ingressWith("traefik", "") + service("service.Middlewares: default-auth@kubernetescrd"), "GET / => status 503\nevent => Middlewares of the Service"},
+		"Middlewares of a Service (loadService)":              {ingressWith("traefik", "") + service("service.Middlewares: default-auth@kubernetescrd"), "GET / => status 503\nevent => service.Middlewares of the Service web"},
 		"a login without a URL":                               {ingressWith("nginx", "n/auth-signin: 'https://b.test'"), "GET / => status 503\nevent => auth-signin has no effect without auth-url"},
 		"client certificates without a CA":                    {ingressWith("nginx", "n/auth-tls-verify-client: 'on'"), "GET / => status 503\nevent => without auth-tls-secret"},
 		"a login at a loopback address":                       {ingressWith("nginx", "n/auth-url: 'http://127.0.0.1:4180'"), "GET / => status 503\nevent => loopback"},

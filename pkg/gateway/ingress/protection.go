@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	corev1 "k8s.io/api/core/v1"
 )
 
 // accessCheck is a check that kelp can apply, with the keys of its annotations.
@@ -43,13 +45,34 @@ func (c *compiler) closeUnprotected(all map[string]string) {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if !isAboutAccess(name, all[name]) || switchesOff(name, all[name]) || isHarmless(name, all[name]) {
+		if !asksForProtection(name, all[name]) {
 			continue
 		}
 		if why := c.whyNoCheck(name, all); why != "" {
 			c.closef("%s %s", name, why)
 		}
 	}
+}
+
+func asksForProtection(name, value string) bool {
+	return isAboutAccess(name, value) && !switchesOff(name, value) && !isHarmless(name, value)
+}
+
+// checkService returns an error if the Service of an Ingress asks for protection. Several controllers read that
+// there, and kelp does not. An annotation that the Ingress repeats was judged with it.
+func (c *compiler) checkService(s *corev1.Service) error {
+	if c.route.Kind != ingressKind || c.isSolver() {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Annotations)) {
+		value := s.Annotations[name]
+		if own, isRepeated := c.in.Annotations[name]; asksForProtection(name, value) && (!isRepeated || own != value) {
+			err := fmt.Errorf("%s of the Service %s may limit access and is not supported there: ask for the protection in the Ingress", name, s.Name)
+			c.closures = append(c.closures, closure{reason: err.Error()})
+			return err
+		}
+	}
+	return nil
 }
 
 // isSolver reports whether the object only answers an ACME server. It gets the annotations of a template, and must be

@@ -31,12 +31,18 @@ func TestAnnotationAboutAccessWithoutCheckClosesSite(t *testing.T) {
 		// It is misspelled.
 		"n/whitelist-source-ranges: 10.0.0.0/8", "n/whitlist_source_range: 10.0.0.0/8", "n/Auth-URL: 'http://auth.test'", "n/auht-url: 'http://auth.test'",
 		"t/router.middleware: a", "t/router.midlewares: a", "nginx.ingres.kubernetes.io/auth-secret: users", "n/server-snippets: 'deny all;'",
+		"n/configuration-snipet: 'deny all;'", "nginx.ingress.io/whitelist-source-range: 10.0.0.0/8",
 		// It belongs to an older version, or to another controller.
 		"ingress.kubernetes.io/auth-secret: users", "ingress.kubernetes.io/whitelist-source-range: 10.0.0.0/8, " + list, "t/auth-secret: users",
 		"traefik.frontend.auth.basic: ann", "nginx.org/basic-auth-secret: users", "nginx.com/jwt-key: key", "nginx.org/policies: staff",
 		"nginx.org/location-snippets: 'allow 10.0.0.1; deny all;'", "haproxy.org/deny-list: 0.0.0.0/0", "haproxy.org/client-ca: ca",
 		"haproxy-ingress.github.io/config-backend: 'http-request deny if bad'", "konghq.com/plugins: login", "k8s.apisix.apache.org/auth-uri: a",
 		"alb.ingress.kubernetes.io/inbound-cidrs: 10.0.0.0/8", "ingress.pomerium.io/allowed_domains: a", `zalando.org/skipper-filter: 'basicAuth("a")'`,
+		"virtual-server.f5.com/allow-source-range: 10.0.0.0/8", "alb.ingress.kubernetes.io/scheme: internal", "alb.ingress.kubernetes.io/security-groups: a",
+		"alb.ingress.kubernetes.io/conditions.web: 'field: source-ip'", "appgw.ingress.kubernetes.io/use-private-ip: 'true'",
+		"ingress.pomerium.io/allowed_idp_claims: a", "zalando.org/skipper-filter: 'jwtValidation()'", "k8s.ngrok.com/modules: login",
+		"haproxy-ingress.github.io/config-backend: 'http-request redirect location /login unless known'",
+		`nginx.org/location-snippets: "# staff\nadd_header A 'b; #c'; deny all; # only"`,
 		`n/modsecurity-snippet: 'SecRuleEngine On SecRule REQUEST_URI "/admin" "id:1,deny"'`,
 	} {
 		name, _, _ := strings.Cut(text[strings.Index(text, "/")+1:], ":")
@@ -60,6 +66,8 @@ func TestAnnotationsThatAskForNoMissingProtectionCloseNothing(t *testing.T) {
 		"ingress.pomerium.io/allow_public_unauthenticated_access: 'true'",
 		"n/limit-whitelist: 10.0.0.0/8", "n/cors-allow-origin: '*'", "n/enable-access-log: 'false'", "n/configuration-snippet: ''",
 		"nginx.org/location-snippets: 'add_header Access-Control-Allow-Origin *; proxy_set_header Authorization a;'",
+		"nginx.org/location-snippets: 'add_header X-Frame-Options DENY;'", "haproxy.org/backend-config-snippet: 'http-response set-header X-Frame-Options DENY'",
+		`nginx.org/server-snippets: "# allow large uploads\nclient_max_body_size 0; # deny none"`, "alb.ingress.kubernetes.io/scheme: internet-facing",
 		"ingress.kubernetes.io/referrer-policy: same-origin", "alb.ingress.kubernetes.io/ssl-policy: a",
 		"example.com/auth-secret: users", "gethomepage.dev/widget.auth: a", "auth: a",
 	} {
@@ -70,15 +78,27 @@ func TestAnnotationsThatAskForNoMissingProtectionCloseNothing(t *testing.T) {
 
 func TestOnlySolversStayOpenAmongObjectsWithoutTheirProtection(t *testing.T) {
 	const challenge = "/.well-known/acme-challenge/x"
-	const service = "---\n{apiVersion: v1, kind: Service, metadata: {name: web, annotations: {" + traefikPrefix + "service.middlewares: a}}, spec: {ports: [{port: 80}]}}"
 	annotated := strings.Replace(ingressRoute("", "Host('a.test') -> web"), "metadata: {", "metadata: {annotations: {"+traefikPrefix+"router.middlewares: a}, ", 1)
 	chart := chartConfig("kube-system", "service: {loadBalancerSourceRanges: [10.0.0.0/8]}")
 	behaviors{
 		"a solver":                  {ingressWith("nginx", "n/auth-url: '', haproxy.org/allow-list: 10.0.0.1", "Exact "+challenge+" web") + chart, "GET " + challenge + " => web got"},
 		"a solver with other paths": {ingressWith("kelp", "n/auth-url: ''", "Exact "+challenge+" web", "Prefix / web"), "GET / => status 503\nevent => auth-url"},
 		"an IngressRoute":           {annotated, "GET / => status 503\nevent => router.middlewares"},
-		"a Service":                 {ingressWith("nginx", "") + service, "GET / => status 503\nevent => Middlewares of the Service"},
 		"an invalid path":           {ingressWith("nginx", "n/auth-url: '', n/use-regex: 'true'", "Specific /a/(?=b) web") + named("api", ingressWith("nginx", "", "Prefix / api")), "GET /a/b => status 503\nevent => auth-url"},
+	}.run(t)
+}
+
+func TestServiceThatAsksForProtectionClosesSite(t *testing.T) {
+	service := func(annotations string) string {
+		return "---\n{apiVersion: v1, kind: Service, metadata: {name: web, annotations: {" + annotations + "}}, spec: {ports: [{port: 80}]}}"
+	}
+	const list = "whitelist-source-range: 10.0.0.0/8"
+	behaviors{
+		"Traefik":      {ingressWith("nginx", "") + service(traefikPrefix+"service.Middlewares: a"), "GET / => status 503\nevent => service.Middlewares of the Service web"},
+		"Kong":         {ingressWith("kelp", "") + service("konghq.com/plugins: login"), "GET / => status 503\nevent => plugins of the Service web"},
+		"misplaced":    {ingressWith("nginx", "") + service(nginxPrefix+list), "GET / => status 503\nevent => whitelist-source-range of the Service web"},
+		"repeated":     {ingressWith("nginx", "n/"+list) + service(nginxPrefix+list), "GET / => status 403\nevent => !503"},
+		"other things": {ingressWith("kelp", "") + service("konghq.com/protocol: http, service.beta.kubernetes.io/load-balancer-source-ranges: 10.0.0.0/8"), "event => !503"},
 	}.run(t)
 }
 
