@@ -25,8 +25,8 @@ func setupLog(cfg config.Log, debug bool, out io.Writer) *logrus.Logger {
 	own, libraries := logrus.New(), logrus.StandardLogger()
 	setLevels(own, cfg.Level, debug)
 	form := formatOf(cfg)
-	own.SetFormatter(withoutCommands{form})
-	libraries.SetFormatter(withComponent{withoutCommands{form}})
+	own.SetFormatter(withoutSecrets{form})
+	libraries.SetFormatter(withComponent{withoutSecrets{form}})
 	own.SetOutput(out)
 	libraries.SetOutput(out)
 	return own

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/sirupsen/logrus"
@@ -8,11 +9,21 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// withoutCommands redacts the commands of probes and hooks, which often contain passwords.
-type withoutCommands struct{ logrus.Formatter }
+// withoutSecrets redacts the commands of probes and hooks, and the values that parsers reject. Both often contain passwords.
+type withoutSecrets struct{ logrus.Formatter }
 
 // Format implements logrus.Formatter.
-func (f withoutCommands) Format(e *logrus.Entry) ([]byte, error) {
+func (f withoutSecrets) Format(e *logrus.Entry) ([]byte, error) {
+	e.Message = printable.RedactValue(e.Message) // logrus formats a copy of the entry and its fields
+	for key, value := range e.Data {
+		switch value.(type) {
+		case string, error:
+			text := fmt.Sprint(value)
+			if redacted := printable.RedactValue(text); redacted != text {
+				e.Data[key] = redacted
+			}
+		}
+	}
 	line, err := f.Formatter.Format(e)
 	return []byte(printable.RedactCommands(string(line))), err
 }

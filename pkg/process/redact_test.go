@@ -59,6 +59,21 @@ func TestCommandsOfProbesAndHooksAreNotLogged(t *testing.T) {
 	}
 }
 
+func TestRejectedValuesAreNotLogged(t *testing.T) {
+	rejected := errors.New(`.stringData.pw: expected string, got &value.valueUnstructured{Value:map[string]interface {}{"a":"hunter2"}}`)
+	for _, format := range []config.Log{{Level: "info"}, {Level: "info", Format: config.LogJSON}} {
+		own, out := capture(t, format)
+		setupKlog()
+		t.Cleanup(klog.ClearLogger)
+		klog.ErrorS(rejected, "Unhandled Error")
+		own.WithError(rejected).Warn("failed")
+		own.Warn(rejected)
+		if got := out.String(); strings.Contains(got, "hunter2") || strings.Count(got, "expected string, got (redacted)") != 3 {
+			t.Errorf("got %s", got)
+		}
+	}
+}
+
 // fullDisk is a backend of kine that rejects each new key.
 type fullDisk struct{ server.Backend }
 

@@ -111,4 +111,4 @@ func messageOf(s apis.HelmChartStatus, otherwise string) string {
 }
 
 // shorten limits the length of a message.
-func shorten(text string) string { return printable.Shorten(text, maxMessage) }
+func shorten(text string) string { return printable.Shorten(printable.RedactValue(text), maxMessage) }

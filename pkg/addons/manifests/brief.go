@@ -61,8 +61,8 @@ func withoutValue(message string) string {
 	return firstLine(rest[end+len("}: "):])
 }
 
-// firstLine returns the first line of a text, shortened to maxReason.
+// firstLine returns the first line of a text without a rejected value, shortened to maxReason.
 func firstLine(text string) string {
 	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
-	return printable.Shorten(text, maxReason)
+	return printable.Shorten(printable.RedactValue(text), maxReason)
 }

@@ -29,6 +29,7 @@ func TestErrorsOfTheAPIServerBecomeOneShortLine(t *testing.T) {
 			"spec.template: field is immutable; spec.selector: Required value"},
 		"a short value": {invalid(field.Invalid(field.NewPath("reclaimPolicy"), "Retain", "field is immutable")), `reclaimPolicy: Invalid value: "Retain": field is immutable`},
 		"a difference":  {invalid(field.Forbidden(field.NewPath("spec"), "spec is immutable after creation\n  core.PersistentVolumeClaimSpec{\n-  a: \"b\": c")), "spec: spec is immutable after creation"},
+		"a wrong type":  {errors.New(".stringData.pw: expected string, got &value.valueUnstructured{Value:7391824}"), ".stringData.pw: expected string, got (redacted)"},
 		"another error": {errors.New("connection refused\nsecond line"), "connection refused"},
 	} {
 		if got := brief(c.err); got != c.want {

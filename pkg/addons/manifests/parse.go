@@ -129,7 +129,7 @@ func (p *parser) add(c content, number, line int) {
 		if c.List {
 			o.Problem = fmt.Sprintf("item %d: %s", i+1, o.Problem)
 		}
-		p.problems = append(p.problems, fmt.Errorf("%s: document %d, line %d: %s", p.name, number, line, o.Problem))
+		p.problems = append(p.problems, fmt.Errorf("%s: document %d, line %d: %s", p.name, number, line, printable.RedactValue(o.Problem)))
 	}
 }
 

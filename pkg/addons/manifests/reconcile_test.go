@@ -244,3 +244,12 @@ func TestUserManifestsWaitForDefinitionOfAddons(t *testing.T) {
 		t.Errorf("addons %v", user.cluster.stored)
 	}
 }
+
+func TestAddonDoesNotRepeatAValueThatIsNoYAML(t *testing.T) {
+	f := newFixture(t)
+	f.write("secret.yaml", "pw: *hunter2", "pw: {{ hunter2 }}")
+	f.pass()
+	if got := f.cluster.stored["secret.one"].Message; strings.Contains(got, "hunter2") || !strings.Contains(got, "unknown anchor") || !strings.Contains(got, "document 2") {
+		t.Errorf("the message is %q", got)
+	}
+}

@@ -23,6 +23,7 @@ var patterns = []pattern{
 	{regexp.MustCompile(`[^\s"'/@:=]+:[^\s"'/@][^\s"'@]*@(tcp|unix)\(`), Redacted + "@$1("},
 	// A journal outlasts an upgrade, and up to format 7 kine logged the whole object of a failed write.
 	{regexp.MustCompile(`(?m)\b(error in (?:txn|put)) (?:compare|key):.*$`), "$1 " + Redacted},
+	{valueInQuotes, withoutValue},
 }
 
 // Redact returns a text without private keys, tokens, the passwords in URLs, and the arguments of pods.
