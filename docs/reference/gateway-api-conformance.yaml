@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2027-01-02T19:07:11Z"
+date: "2027-01-08T08:48:30Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.6.3
 implementation:
@@ -8,7 +8,7 @@ implementation:
   organization: kelp-project
   project: kelp
   url: https://github.com/kelp-project/kelp
-  version: v1.37.3+kelp.0.b61f147e
+  version: v1.37.3+kelp.0.b22dd124
 kind: ConformanceReport
 mode: default
 profiles:
