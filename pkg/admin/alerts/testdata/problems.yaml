@@ -442,7 +442,7 @@
 - code: volume-purged-early
   object: gitea/data
   node: server-1
-  cause: the disk was full, so kelp has deleted the former data of gitea/data from the trash, although that claim was created again without it
+  cause: the disk was full and no server responded, so kelp has deleted the former data of gitea/data from the trash, although that claim was created again without it
   remedy: free some space; kelp volume list gitea/data shows whether a backup has that data
 - code: volume-recreated
   object: gitea/data
