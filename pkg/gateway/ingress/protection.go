@@ -58,16 +58,18 @@ func asksForProtection(name, value string) bool {
 	return isAboutAccess(name, value) && !switchesOff(name, value) && !isHarmless(name, value)
 }
 
-// checkService returns an error if the Service of an Ingress asks for protection. Several controllers read that
-// there, and kelp does not. An annotation that the Ingress repeats was judged with it.
+// checkService returns an error if the Service of an Ingress asks for protection. Several controllers read
+// such annotations on a Service, but kelp does not. closeUnprotected judges an annotation that is also on the Ingress.
 func (c *compiler) checkService(s *corev1.Service) error {
 	if c.route.Kind != ingressKind || c.isSolver() {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Annotations)) {
 		value := s.Annotations[name]
-		if own, isRepeated := c.in.Annotations[name]; asksForProtection(name, value) && (!isRepeated || own != value) {
-			err := fmt.Errorf("%s of the Service %s may limit access and is not supported there: ask for the protection in the Ingress", name, s.Name)
+		ofIngress, found := c.in.Annotations[name]
+		isOnIngress := found && ofIngress == value
+		if asksForProtection(name, value) && !isOnIngress {
+			err := fmt.Errorf("%s of the Service %s may limit access and is not supported there: remove it, and protect the site with an annotation of the Ingress", name, s.Name)
 			c.closures = append(c.closures, closure{reason: err.Error()})
 			return err
 		}
