@@ -36,8 +36,8 @@ check-hosts: ## say whether test hosts can run on this machine
 
 deps-test: ## install what make test needs, too; services are not started
 	@scripts/deps build run test
-	@scripts/restic 0.14 >/dev/null
-	@scripts/restic 0.18 >/dev/null
+	@scripts/restic $$(go env GOHOSTARCH) >/dev/null
+	@scripts/old-restic >/dev/null
 	@go mod download -C scripts/modules/pebble
 
 deps-e2e: deps-test ## install what all other scenarios need, too, such as databases

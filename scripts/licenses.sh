@@ -23,13 +23,19 @@ embedded_parts() {
 	done < <(find "$programs"/{payload,images} -type f)
 }
 
-# debian_parts prints the Debian packages in the binary.
+# debian_parts prints the Debian packages in the binary, and the sources that restic is built with. Those
+# from Debian 13 are not installed, so they have the path of their copyright file.
 debian_parts() {
-	local package users version
+	local package users version restic=.build/restic/$arch
 	scripts/debian-parts "$arch" | while read -r package users; do
 		version=$(scripts/debian-parts "$arch" "$package" | sed -n 's/^Version: //p')
-		printf 'debian\t%s\t%s\t%s\n' "$users" "$package" "$version"
+		printf 'debian\t%s\t%s\t%s' "$users" "$package" "$version"
+		[[ $users != restic ]] || printf '\t%s' "$restic/copyright/$package"
+		echo
 	done
+	while IFS='=' read -r package version; do
+		printf 'debian\trestic\t%s\t%s\t%s\n' "$package" "$version" "$restic/copyright/$package"
+	done <"$restic/built-using"
 }
 
 # collect_licenses OVERLAY writes licenses.txt and licenses.txt.gz to the build directory.

@@ -25,12 +25,17 @@ func TestEachArchitectureNamesItsOwnLibraries(t *testing.T) {
 		control("libseccomp-dev", "arm64", "2.5+b1", installed+"Multi-Arch: same\n"))
 	s.write("busybox/DEBIAN/control", control("busybox-static", "arm64", "1:1.35+b2", "Built-Using: glibc (= 2.36-9)"))
 	s.mustRun("chmod -R 755 busybox; mkdir -p .build/arm64/download; dpkg-deb --root-owner-group --build busybox .build/arm64/download")
+	for _, arch := range []string{"amd64", "arm64"} {
+		s.write(".build/restic/"+arch+"/control/restic", control("restic", arch, "0.18-"+arch, ""))
+		s.write(".build/restic/"+arch+"/control/libc6", control("libc6", arch, "2.41", ""))
+		s.write(".build/restic/"+arch+"/built-using", "golang-x=1:0.2+ds\n")
+	}
 
 	for _, c := range []struct{ arch, want string }{
-		{"amd64", "busybox-static@1:1.35 ca-certificates@2023 glibc@2.36-9%2Bdeb12u14?arch=source libc6-dev@2.36-9%2Bdeb12u15 libseccomp-dev@2.5\n"},
-		{"arm64", "busybox-static@1:1.35%2Bb2 ca-certificates@2023 glibc@2.36-8?arch=source glibc@2.36-9?arch=source libc6-dev-arm64-cross@2.36-8cross1 libseccomp-dev@2.5%2Bb1\n"},
+		{"amd64", "busybox-static@1:1.35 ca-certificates@2023 glibc@2.36-9%2Bdeb12u14?arch=source golang-x@1:0.2%2Bds?arch=source libc6-dev@2.36-9%2Bdeb12u15 libc6@2.41 libseccomp-dev@2.5 restic@0.18-amd64\n"},
+		{"arm64", "busybox-static@1:1.35%2Bb2 ca-certificates@2023 glibc@2.36-8?arch=source glibc@2.36-9?arch=source golang-x@1:0.2%2Bds?arch=source libc6-dev-arm64-cross@2.36-8cross1 libc6@2.41 libseccomp-dev@2.5%2Bb1 restic@0.18-arm64\n"},
 	} {
-		if got := s.mustRun("DPKG_ADMINDIR=$PWD/dpkg scripts/debian-urls " + c.arch + " | cut -d/ -f3 | xargs"); got != c.want {
+		if got := s.mustRun("DPKG_ADMINDIR=$PWD/dpkg scripts/debian-urls " + c.arch + " | cut -d/ -f3 | LC_ALL=C sort | xargs"); got != c.want {
 			t.Errorf("the binary for %s has\n%swant\n%s", c.arch, got, c.want)
 		}
 	}

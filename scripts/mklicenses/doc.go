@@ -7,5 +7,7 @@
 // tabs between the fields and commas between the programs:
 //
 //	go      PROGRAMS  MODULE   VERSION  MODULE-DIRECTORY  PACKAGE-DIRECTORY
-//	debian  PROGRAMS  PACKAGE  VERSION
+//	debian  PROGRAMS  PACKAGE  VERSION  [COPYRIGHT-FILE]
+//
+// Without a copyright file, the package must be installed.
 package main

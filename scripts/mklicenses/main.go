@@ -38,7 +38,7 @@ func run(w io.Writer, input io.Reader, at locations) error {
 		if p.isModule() {
 			p.notices, err = moduleNotices(p.root, p.packages)
 		} else {
-			p.notices, err = debianNotices(at.share, p.name)
+			p.notices, err = debianNotices(at.share, p)
 		}
 		if err != nil {
 			return fmt.Errorf("collect licenses of %s %s: %w", p.name, p.version, err)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -102,8 +103,9 @@ func checkModule(notices []notice) error {
 }
 
 // debianNotices returns the copyright file of a package, and the licenses to which it only refers.
-func debianNotices(share, name string) ([]notice, error) {
-	copyright, err := readNotice(filepath.Join(share, "doc", name, "copyright"), "copyright")
+func debianNotices(share string, p *part) ([]notice, error) {
+	installed := filepath.Join(share, "doc", p.name, "copyright")
+	copyright, err := readNotice(cmp.Or(p.copyright, installed), "copyright")
 	if err != nil {
 		return nil, fmt.Errorf("%w: install the package again, with its documentation", err)
 	}

@@ -11,12 +11,13 @@ import (
 
 // part is one version of a Go module or of a Debian package.
 type part struct {
-	name     string
-	version  string
-	programs []string // those that contain it, with repetitions
-	root     string   // the directory of a module
-	packages []string // the directories of a module's linked packages
-	notices  []notice
+	name      string
+	version   string
+	programs  []string // those that contain it, with repetitions
+	root      string   // the directory of a module
+	packages  []string // the directories of a module's linked packages
+	copyright string   // the copyright file of a Debian package that is not installed
+	notices   []notice
 }
 
 func (p *part) isModule() bool { return p.root != "" }
@@ -28,7 +29,7 @@ func readParts(input io.Reader) ([]*part, error) {
 	for lines.Scan() {
 		fields := strings.Split(lines.Text(), "\t")
 		isGo := fields[0] == "go" && len(fields) == 6
-		isDebian := fields[0] == "debian" && len(fields) == 4
+		isDebian := fields[0] == "debian" && slices.Contains([]int{4, 5}, len(fields))
 		if !isGo && !isDebian {
 			return nil, fmt.Errorf("read parts: malformed line %q", lines.Text())
 		}
@@ -41,6 +42,8 @@ func readParts(input io.Reader) ([]*part, error) {
 		if isGo {
 			p.root = fields[4]
 			p.packages = append(p.packages, fields[5])
+		} else if len(fields) == 5 {
+			p.copyright = fields[4]
 		}
 	}
 	if err := lines.Err(); err != nil {

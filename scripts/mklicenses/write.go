@@ -14,7 +14,8 @@ and the texts that apply to it. The program bridge has all CNI plugins.
 
 Parts with a path are Go modules: "go mod download PATH@VERSION" gets the source of one. The others,
 except Go, are packages of Debian. Their sources are in the file sources.tar of each release of
-kelp, which also says how to link kelp with other versions of the libraries.
+kelp, which also says how to link kelp with other versions of the libraries. The Go modules in
+restic have the names of their source packages in Debian.
 
 kelp also contains SQLite, which is in the public domain, and runtime code of GCC, under the GCC
 Runtime Library Exception.
