@@ -20,7 +20,7 @@ import (
 //go:embed embedded
 var embedded embed.FS
 
-// runtimeSet is the name of the embedded programs.
+// runtimeSet is the name of the programs that each start unpacks.
 const runtimeSet = "runtime"
 
 // versionsDir is the directory below Dirs.Bin that contains the programs.
@@ -39,7 +39,11 @@ func Unpack(ctx context.Context, dirs Dirs) error {
 	if err != nil {
 		return fmt.Errorf("open embedded programs: %w", err)
 	}
-	err = unpack(ctx, src, runtimeSet, dirs)
+	return explainMissing(unpack(ctx, src, runtimeSet, dirs))
+}
+
+// explainMissing adds the remedy, if the error is about a binary without its programs.
+func explainMissing(err error) error {
 	if errors.Is(err, bundle.ErrMissing) {
 		return fmt.Errorf("%w: run make build instead of go build", err)
 	}
@@ -47,7 +51,6 @@ func Unpack(ctx context.Context, dirs Dirs) error {
 }
 
 func unpack(ctx context.Context, src fs.FS, name string, dirs Dirs) error {
-	started := time.Now()
 	set, err := bundle.Read(src, name)
 	if err != nil {
 		return err
@@ -55,25 +58,39 @@ func unpack(ctx context.Context, src fs.FS, name string, dirs Dirs) error {
 	if dirs, err = dirs.prepare(); err != nil {
 		return err
 	}
-	versions := filepath.Join(dirs.Bin, versionsDir)
-	unlock, err := lock(ctx, filepath.Join(versions, ".lock"))
+	v := versionIn(dirs.Bin, set)
+	return v.install(ctx, src, func() error { return v.link(dirs) })
+}
+
+// versionIn returns the place of a set below Dirs.Bin.
+func versionIn(bin string, set bundle.Set) version {
+	versions := filepath.Join(bin, versionsDir)
+	return version{set: set, parent: versions, dir: filepath.Join(versions, set.Name+"-"+set.Version())}
+}
+
+// install unpacks the programs that are missing or corrupt, calls link, and then removes other versions.
+func (v version) install(ctx context.Context, src fs.FS, link func() error) error {
+	started := time.Now()
+	if err := atomicfile.MkdirAll(v.parent, 0o755); err != nil {
+		return fmt.Errorf("create directory for helper programs: %w", err)
+	}
+	unlock, err := lock(ctx, filepath.Join(v.parent, ".lock"))
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	v := version{set: set, parent: versions, dir: filepath.Join(versions, name+"-"+set.Version())}
 	written, err := v.ensure(ctx, src)
 	if err != nil {
 		return fmt.Errorf("unpack helper programs into %s: %w", v.dir, err)
 	}
-	if err := v.link(dirs); err != nil {
+	if err := link(); err != nil {
 		return fmt.Errorf("link helper program: %w", err)
 	}
 	if written > 0 {
 		log.G(ctx).WithField("path", v.dir).WithField("duration", time.Since(started).Round(time.Millisecond)).Info("unpacked helper programs")
 	}
-	removeUnused(ctx, versions, name, v.dir)
+	removeUnused(ctx, v.parent, v.set.Name, v.dir)
 	return nil
 }
 
@@ -87,7 +104,7 @@ func (d Dirs) prepare() (Dirs, error) {
 	if d.CNIBin, err = filepath.Abs(d.CNIBin); err != nil {
 		return d, fmt.Errorf("resolve directory for CNI plugins: %w", err)
 	}
-	for _, dir := range []string{filepath.Join(d.Bin, versionsDir), d.CNIBin} {
+	for _, dir := range []string{d.Bin, d.CNIBin} {
 		if err := atomicfile.MkdirAll(dir, 0o755); err != nil {
 			return d, fmt.Errorf("create directory for helper programs: %w", err)
 		}

@@ -157,6 +157,17 @@ func (v version) replace(from string, f bundle.File) error {
 
 // untar extracts the wanted files of a compressed archive to dir, and syncs them to disk.
 func untar(archive io.Reader, wanted []bundle.File, dir string) error {
+	err := eachFile(archive, wanted, func(f bundle.File, content io.Reader) error {
+		return write(filepath.Join(dir, filepath.FromSlash(f.Name)), content, f)
+	})
+	if err != nil {
+		return err
+	}
+	return syncDirs(dir)
+}
+
+// eachFile calls use with the content of each wanted file of a compressed archive.
+func eachFile(archive io.Reader, wanted []bundle.File, use func(bundle.File, io.Reader) error) error {
 	z, err := zstd.NewReader(archive, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true))
 	if err != nil {
 		return err
@@ -177,11 +188,11 @@ func untar(archive io.Reader, wanted []bundle.File, dir string) error {
 			continue
 		}
 		delete(missing, header.Name)
-		if err := write(filepath.Join(dir, filepath.FromSlash(f.Name)), tr, f); err != nil {
+		if err := use(f, tr); err != nil {
 			return err
 		}
 	}
-	return syncDirs(dir)
+	return nil
 }
 
 func write(path string, r io.Reader, f bundle.File) error {
@@ -193,16 +204,24 @@ func write(path string, r io.Reader, f bundle.File) error {
 		return err
 	}
 	defer out.Close()
-	h := sha256.New()
-	if _, err := io.Copy(io.MultiWriter(out, h), r); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	if sum := hex.EncodeToString(h.Sum(nil)); sum != f.SHA256 {
-		return fmt.Errorf("embedded program %s has SHA-256 %s, want %s: the kelp binary is corrupt", f.Name, sum, f.SHA256)
+	if err := copyVerified(out, r, f); err != nil {
+		return err
 	}
 	// OpenFile has applied the umask.
 	if err := errors.Join(out.Chmod(0o755), out.Sync(), out.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
+	}
+	return nil
+}
+
+// copyVerified writes the content of a program, and returns an error if its hash is wrong.
+func copyVerified(out *os.File, content io.Reader, f bundle.File) error {
+	h := sha256.New()
+	if _, err := io.Copy(io.MultiWriter(out, h), content); err != nil {
+		return fmt.Errorf("write %s: %w", out.Name(), err)
+	}
+	if sum := hex.EncodeToString(h.Sum(nil)); sum != f.SHA256 {
+		return fmt.Errorf("embedded program %s has SHA-256 %s, want %s: the kelp binary is corrupt", f.Name, sum, f.SHA256)
 	}
 	return nil
 }
