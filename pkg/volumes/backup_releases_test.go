@@ -10,17 +10,14 @@ import (
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
 func TestBackupOfEveryReleaseRestores(t *testing.T) {
 	t.Parallel()
-	need.Programs(t, "restic")
 	need.PrivilegesIfRoot(t)
-	program, err := restic.Find(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := restictest.Program(restictest.Shipped(t))
 	for _, format := range formatstest.Since(3) {
 		t.Run(fmt.Sprint(format), func(t *testing.T) { checkOldBackup(t, program, format) })
 	}

@@ -15,9 +15,7 @@ import (
 func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 	t.Parallel()
 	for want, s := range map[string]volumelist.Status{
-		"[]":                         {Node: "bare"}, // no backups are configured, so restic is not needed
-		"apt-get install restic":     {Node: "bare", Unprotected: "snapshot one lacks it"},
-		"into /usr/local/bin":        {Node: "bare", Operation: "restore"},
+		"[]":                         {},
 		"has no recent backup":       {Unprotected: "it was never backed up"},
 		"kelp volume restore --lost": {Lost: true, Last: &volumes.Backup{}},
 		"it has no backup":           {Lost: true},
@@ -26,7 +24,7 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 		"it uses 2Ki":                {Used: 2048, Requested: 1024},
 	} {
 		s.Claim = "shop/data"
-		e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumelist.Status{s}, Restic: map[string]string{"bare": "restic is not installed"}}}
+		e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumelist.Status{s}}}
 		if got := fmt.Sprint(backups.CheckVolumeBackups(e)); !strings.Contains(got, want) {
 			t.Errorf("%+v: %q is not in %s", s, want, got)
 		}

@@ -74,11 +74,6 @@ var faultsOfCluster = []example{
 	}},
 	{"etcd has reached its quota", "", func(e *evidence.Evidence) { e.Datastore.Alarms = []string{"NOSPACE"} }},
 	{"the members of etcd differ", verdict.ClusterProblem, func(e *evidence.Evidence) { e.Datastore.Alarms = []string{"CORRUPT"} }},
-	{"a node with a volume lacks restic", verdict.ClusterProblem, func(e *evidence.Evidence) {
-		e.Config.Snapshots.Volumes = true
-		e.Volumes.List = []volumelist.Status{{Claim: "shop/db", Node: "main"}}
-		e.Volumes.Restic = map[string]string{"main": "restic is not installed"}
-	}},
 	{"a kubelet is newer than the server", "", func(e *evidence.Evidence) { e.Cluster.Nodes[0].Status.NodeInfo.KubeletVersion = "v1.38.0+kelp1" }},
 	{"a check of the machine fails", "", func(e *evidence.Evidence) {
 		e.Host = []finding.Finding{finding.NewProblem("cgroups", "the controller memory is missing", "", "enable it, and reboot")}

@@ -148,7 +148,6 @@ func advise(cfg config.Config, role Role, holder int) []Finding {
 		add(checkGatewayPorts(cfg, observeGatewayPorts("/proc"))...)
 	}
 	add(inspectFirewall(cfg)...)
-	add(checkRestic(cfg)...)
 	add(checkProxies(observeProxies("/proc", holder))...)
 	dir := datastoreDir(cfg, role)
 	if d, err := observeDisk(dir); err == nil && d.Usable() && !d.ReadOnly && d.Free > minFree {

@@ -119,7 +119,7 @@ func (r Report) drill() string {
 
 // volumes returns the paragraph about volumes.
 func (r Report) volumes() string {
-	const progress = " That needs the package restic; kelp volume list shows the progress.\n"
+	const progress = " The command kelp volume list shows the progress.\n"
 	source := "newest copy, which can be in the trash of a node"
 	if r.OnlyBackups {
 		source = "newest backup"

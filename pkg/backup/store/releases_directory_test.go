@@ -11,18 +11,15 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
 // A machine that has only the token and the directory gets the volumes of its first snapshot back.
 func TestDirectoryOfEveryReleaseOpens(t *testing.T) {
 	t.Parallel()
-	need.Programs(t, "restic")
 	need.PrivilegesIfRoot(t)
-	program, err := restic.Find(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := restictest.Program(restictest.Shipped(t))
 	for _, format := range formatstest.Since(7) {
 		t.Run(fmt.Sprint(format), func(t *testing.T) { checkOldDirectory(t, program, format) })
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 	"github.com/kelp-project/kelp/tests/need"
 )
 
@@ -174,12 +175,8 @@ func (b oldBucket) readBlob(t *testing.T, want digest.Digest) []byte {
 
 // checkVolume finds the backup and its password in the catalog of the repository.
 func (b oldBucket) checkVolume(t *testing.T) {
-	need.Programs(t, "restic")
 	need.PrivilegesIfRoot(t)
-	program, err := restic.Find(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := restictest.Program(restictest.Shipped(t))
 	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) { return VolumeBucket(ctx, b.cfg.S3, noAPI) })
 	entries, err := catalog.New(b.cfg.Paths(), nil, stores).Read(t.Context(), repository.Location{Path: oldBucketURL})
 	if err != nil || len(entries) != 1 {

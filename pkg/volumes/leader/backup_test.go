@@ -23,6 +23,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 )
 
 // describe lists what a backup must keep of a directory.
@@ -44,12 +45,12 @@ func describe(t *testing.T, dir string) (text string) {
 	return text
 }
 
-// plainRestic runs restic as a user would, with the credentials of a claim.
+// plainRestic runs the oldest supported restic as a user would, with the credentials of a claim.
 func (w *world) plainRestic(claim string, args ...string) string {
 	w.t.Helper()
 	c, password, err := w.Credentials(w.t.Context(), claim, "")
 	must(w.t, err)
-	cmd := exec.Command("restic", append([]string{"--no-cache"}, args...)...)
+	cmd := exec.Command(restictest.Oldest(w.t), append([]string{"--no-cache"}, args...)...)
 	cmd.Env = append(os.Environ(), "RESTIC_REPOSITORY="+c.Repository.Path, "RESTIC_PASSWORD="+password)
 	out, err := cmd.CombinedOutput()
 	if err != nil {

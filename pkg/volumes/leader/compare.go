@@ -60,7 +60,7 @@ func (m *mover) readDigest(ctx context.Context, node string, request job.DigestR
 // parts of both directories.
 func (m *mover) describeDifference(ctx context.Context, d digests) error {
 	difference := fmt.Sprintf("the copy on node %s differs from its source on node %s", m.Target, m.Source)
-	advice := "check that no other process writes to the volume, and upgrade restic on both nodes"
+	advice := "check that no other process writes to the volume"
 	if m.Pair != "" {
 		advice = "check that no other process writes to the volume; for a new standby copy, remove the claim's annotation " + standby.Annotation + " for a minute"
 	}

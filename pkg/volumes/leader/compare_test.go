@@ -20,6 +20,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
+	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 )
 
 // beforeJobs calls a function before a node gets a job, which it may change. No leader may run yet.
@@ -62,7 +63,6 @@ func (w *world) forbidStop() {
 
 func TestMoveCopiesAgainAfterDifference(t *testing.T) {
 	w := newWorld(t)
-	w.installRestic("server", "0.18")
 	w.provision("data", "agent", "right")
 	var afresh atomic.Int32
 	w.beforeJobs(func(node string, j *job.Job) {
@@ -118,11 +118,8 @@ func TestRestoreFailsIfStagedFileIsDamaged(t *testing.T) {
 		}
 		next.ServeHTTP(res, req)
 	})
-	for _, version := range []string{"0.14", "0.18"} {
-		w.installRestic("agent", version)
-		expectError(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err, "Unexpected content")
-		w.expect("data", "agent", "second")
-	}
+	expectError(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil).Err, "Unexpected content")
+	w.expect("data", "agent", "second")
 }
 
 func TestLinkTargetThatIsNotUTF8IsKeptOrReported(t *testing.T) {
@@ -130,21 +127,10 @@ func TestLinkTargetThatIsNotUTF8IsKeptOrReported(t *testing.T) {
 	dir := w.provision("data", "agent", "first")
 	must(t, os.Symlink("caf\xe9", dir+"/latin"))
 	want := inventory(t, dir)
-	var upgraded atomic.Bool
-	w.beforeJobs(func(_ string, j *job.Job) {
-		if j.Kind == job.Hold && !upgraded.Load() {
-			t.Error("the pods are stopped for a copy that cannot succeed")
-		}
-	})
 	w.lead(fencing.Epoch{})
-	w.installRestic("agent", "0.14")
-	w.installRestic("server", "0.14")
+	w.linkProgram("agent", "restic", restictest.Oldest(t)) // earlier releases have used that of the host
 	w.backUp("first", 1)
-	for _, old := range []string{"agent", "server"} {
-		expectError(t, w.Move(t.Context(), "shop/data", "server", nil).Err, "on "+old+` cannot copy link "latin"`)
-		w.installRestic(old, "0.18")
-	}
-	upgraded.Store(true)
+	w.useRealInit("agent")
 	must(t, w.Move(t.Context(), "shop/data", "server", nil).Err)
 	expectInventory(t, w.expect("data", "server", "first"), want)
 

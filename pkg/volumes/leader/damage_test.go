@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 )
 
 // onlyRepository returns the record of the only repository.
@@ -34,16 +35,17 @@ func TestCheckThatCouldNotFinishMarksNothing(t *testing.T) {
 		return found[0].Problem
 	}
 
-	program, err := exec.LookPath("restic")
+	program := restictest.Shipped(t)
 	bin := w.machines["server"].Paths.Bin
 	script := "#!/bin/sh\ncase \"$*\" in *read-data*) kill -KILL $$;; esac\nexec " + program + " \"$@\"\n"
-	must(t, err, os.Remove(bin+"/restic"), exec.Command("sh", "-c", `printf %s "$1" >"$0" && chmod 700 "$0"`, bin+"/restic", script).Run())
+	must(t, os.Remove(bin+"/restic"), exec.Command("sh", "-c", `printf %s "$1" >"$0" && chmod 700 "$0"`, bin+"/restic", script).Run())
 	if reported, stored := verify(), w.onlyRepository().Problem; !strings.Contains(reported, "killed") || stored != "" {
 		t.Errorf("a killed check reports %q and stores %q", reported, stored)
 	}
 
 	// Earlier versions have stored such errors.
-	must(t, os.Remove(bin+"/restic"), w.Repositories.Change(t.Context(), w.onlyRepository(), func(r *repository.Record) { r.Problem = "restic check: signal: killed" }))
+	w.linkQuickRestic("server", program)
+	must(t, w.Repositories.Change(t.Context(), w.onlyRepository(), func(r *repository.Record) { r.Problem = "restic check: signal: killed" }))
 	if reported, stored := verify(), w.onlyRepository().Problem; reported != "" || stored != "" {
 		t.Errorf("a good check reports %q and leaves %q", reported, stored)
 	}

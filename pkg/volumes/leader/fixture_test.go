@@ -16,7 +16,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -49,6 +48,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
+	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 	"github.com/kelp-project/kelp/pkg/volumes/retention"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -128,11 +128,9 @@ func newWorld(t *testing.T) *world {
 
 // newSerialWorld is newWorld for a test that decides itself whether it runs in parallel.
 func newSerialWorld(t *testing.T, prepare ...func(*world)) *world {
-	need.Programs(t, "restic")
+	program := restictest.Shipped(t)
 	need.PrivilegesIfRoot(t)
 	w := worldIn(t, t.TempDir(), kinetest.Start(t), prepare...)
-	program, err := exec.LookPath("restic")
-	must(t, err)
 	for node := range w.machines {
 		w.linkQuickRestic(node, program)
 	}
@@ -189,6 +187,7 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 		w.machines[name] = node.Machine{
 			Name: name, CAFile: serving.Cert, Identity: certificate(t, name), Cgroups: data + "/cgroup",
 			Paths:     config.Paths{LocalStorage: data + "/storage", VolumeCache: data + "/agent/cache", VolumeHooks: data + "/hooks", Bin: data + "/bin"},
+			Restic:    restictest.Program(data + "/bin/restic"),
 			ServerURL: w.urlOf,
 			Servers:   func() ([]string, error) { return w.serverNames(), nil },
 			Exec:      func(_ context.Context, h hook.Hook) error { return w.hook(h) },

@@ -144,7 +144,7 @@ func (m *mover) copyOnce(ctx context.Context, r repository.Record, this round) e
 	}
 	m.c.show(ctx, m.op, "%s", writing)
 	j = job.Job{
-		Backup: result.Backup, RawLink: job.Reason(result.RawLink),
+		Backup:      result.Backup,
 		Preliminary: this.first, Compare: !this.first, Urgent: !this.first, Afresh: this.afresh,
 	}
 	if err := m.stage(ctx, r, j, writing); err != nil {

@@ -17,16 +17,12 @@ import (
 
 func TestMoveCopiesRandomChanges(t *testing.T) {
 	t.Parallel()
-	for seed, versions := range []struct{ source, target string }{
-		{"0.18", "0.18"}, {"0.18", "0.18"}, {"0.18", "0.18"}, {"0.14", "0.18"}, {"0.14", "0.14"}, {"0.18", "0.14"},
-	} {
-		t.Run(fmt.Sprintf("seed %d from %s to %s", seed, versions.source, versions.target), func(t *testing.T) {
-			if seed == 2 || versions.source != versions.target {
-				need.Time(t) // the others have each version, and each special change
+	for seed := range 4 {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			if seed >= 2 {
+				need.Time(t) // the others have each special change
 			}
 			w := newWorld(t)
-			w.installRestic("agent", versions.source)
-			w.installRestic("server", versions.target)
 			dir := w.provision("data", "agent", "unchanged")
 			tree := newRandomTree(t, dir+"/tree", byte(seed))
 			// Each seed also has the changes that restic 0.18 gets wrong by itself.
@@ -71,7 +67,7 @@ func TestMoveCopiesRandomChanges(t *testing.T) {
 			must(t, (<-moved).Err)
 			dir = w.expect("data", "server", "unchanged")
 			expectInventory(t, dir, want)
-			if versions.target == "0.14" || replacesDirectory {
+			if replacesDirectory {
 				return
 			}
 			before, err := earlier.Stat()

@@ -4,7 +4,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/kelp-project/kelp/tests/need"
+	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 )
 
 // linkProgram creates or replaces a link among the programs of a node.
@@ -23,11 +23,7 @@ func (w *world) linkQuickRestic(node, program string) {
 	w.linkProgram(node, "restic", "testdata/restic")
 }
 
-// installRestic gives a node a version of restic that scripts/restic has unpacked. It also runs the
-// real command init.
-func (w *world) installRestic(node, version string) {
-	w.t.Helper()
-	program := "../../../.build/restic/" + version
-	need.Programs(w.t, program)
-	w.linkProgram(node, "restic", program)
+// useRealInit gives a node the shipped restic itself, which also runs the real command init.
+func (w *world) useRealInit(node string) {
+	w.linkProgram(node, "restic", restictest.Shipped(w.t))
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -90,8 +89,6 @@ type site struct {
 	listensToEvents bool
 }
 
-var resticVersion = sync.OnceValues(exec.Command("restic", "version").Output)
-
 // newSite returns a site with one server.
 func newSite(t *testing.T, withBtrfs bool) *site {
 	if withBtrfs {
@@ -117,8 +114,7 @@ func newSiteWith(t *testing.T, l layout) *site {
 	s.setIntercept(s.carry)
 	s.watchJobs()
 	for _, name := range s.nodes {
-		version, err := resticVersion()
-		must(t, err, os.WriteFile(s.machines[name].Paths.Bin+"/restic-version", version, 0o600))
+		must(t, os.WriteFile(s.machines[name].Paths.Bin+"/restic-tiny", nil, 0o600))
 		s.hardware[name] = &hardware{stopSources: func() {}}
 		s.addDisk(name)
 	}

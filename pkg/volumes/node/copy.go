@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/containerd/log"
 	"golang.org/x/sys/unix"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
@@ -89,13 +88,8 @@ func (t *task) prepare(ctx context.Context, at job.Target, s *source) (pods []ho
 	if err != nil {
 		return nil, err
 	}
-	s.result.Backup.Used, s.result.Backup.Sparse, s.result.RawLink = u.bytes, u.sparse, u.rawLink
-	err = t.checkRawLink(s.repo.Program, u.rawLink)
-	if err != nil && t.Set != string(operation.Move) { // a backup with a changed link is better than none
-		log.G(ctx).WithError(err).WithField("path", s.path).Warn("backup of volume changes the target of a link")
-		return pods, nil
-	}
-	return pods, err
+	s.result.Backup.Used, s.result.Backup.Sparse = u.bytes, u.sparse
+	return pods, nil
 }
 
 // sourcePath returns the directory of a volume that is read.

@@ -18,10 +18,6 @@ func (t *task) doInTurn(ctx context.Context, result *job.Report) error {
 	case job.SurveyStandbys, job.List, job.Prune, job.Check, job.Destroy:
 		return t.do(ctx, result) // the claims of other nodes depend on these
 	}
-	if t.OnlyRestic {
-		t.reportRestic(ctx, result)
-		return nil
-	}
 	if err := disk.Responds(ctx, t.Paths.LocalStorage); err != nil {
 		return err
 	}

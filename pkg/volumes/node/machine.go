@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
+	"github.com/kelp-project/kelp/pkg/node/payload"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
@@ -38,6 +39,8 @@ type Machine struct {
 	ServerURL func(name string) (string, error)
 	// Servers returns the names of all servers.
 	Servers func() ([]string, error)
+	// Restic starts restic.
+	Restic restic.Program
 	// Exec runs a hook.
 	Exec func(context.Context, hook.Hook) error
 	// Cgroups is where the cgroup file systems are mounted.
@@ -53,6 +56,7 @@ func MachineOf(cfg config.Config) Machine {
 		Name: cfg.Node.Name, Paths: paths, CAFile: pki.CAFiles(paths, pki.ServerCA).Cert, Identity: pki.FilesOf(paths, pki.Kubelet),
 		Exec: execThrough(paths.ContainerdSocket), Cgroups: "/sys/fs/cgroup",
 		API:     func() (kubernetes.Interface, error) { return kubeclient.New(pki.KubeconfigOf(paths, pki.Kubelet)) },
+		Restic:  func(ctx context.Context) ([]string, func(), error) { return payload.Restic(ctx, paths.Bin) },
 		Servers: func() ([]string, error) { return serversOf(cfg) },
 		ServerURL: func(name string) (string, error) {
 			if name == cfg.Node.Name {
@@ -71,22 +75,9 @@ func MachineOf(cfg config.Config) Machine {
 	}
 }
 
-// findRestic returns this machine's restic.
-func (m Machine) findRestic(ctx context.Context) (restic.Program, error) {
-	p, err := restic.Find(ctx, m.Paths.Bin)
-	if err != nil {
-		return p, fmt.Errorf("%w on %s: %s", err, m.Name, restic.InstallHint)
-	}
-	return p, nil
-}
-
 // open returns the repository of a target, and the pods to prepare for a backup.
 func (t *task) open(ctx context.Context, at job.Target) (restic.Repository, []hook.Plan, error) {
-	r := restic.Repository{CAFile: t.CAFile, Urgent: t.Urgent, Progress: t.progress}
-	var err error
-	if r.Program, err = t.findRestic(ctx); err != nil {
-		return r, nil, err
-	}
+	r := restic.Repository{Program: t.Restic, CAFile: t.CAFile, Urgent: t.Urgent, Progress: t.progress}
 	server, err := t.ServerURL(at.Location.Server)
 	if err != nil {
 		return r, nil, fmt.Errorf("reach the backups: %w", err)

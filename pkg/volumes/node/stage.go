@@ -22,11 +22,8 @@ func (t *task) stage(ctx context.Context, at job.Target, result *job.Report) err
 	if err != nil {
 		return err
 	}
-	if err := t.checkRawLink(repo.Program, t.RawLink); err != nil {
-		return err
-	}
 	staging := t.storage().Staging(at.Directory, t.Operation)
-	dir, resumed, err := staging.Begin(ctx, repo.Program.RestoresChanges() && !t.Afresh)
+	dir, resumed, err := staging.Begin(ctx, !t.Afresh)
 	if err != nil {
 		return err
 	}
@@ -57,31 +54,24 @@ func (t *task) fill(ctx context.Context, repo restic.Repository, dir string, res
 		if err := keepPlainFiles(ctx, dir); err != nil {
 			return fmt.Errorf("prepare earlier copy: %w", err)
 		}
-	} else if err := t.prepareEmpty(repo.Program, dir); err != nil {
+	} else if err := t.prepareEmpty(dir); err != nil {
 		return err
-	}
-	if t.Preliminary && !repo.Program.RestoresChanges() {
-		return nil
 	}
 	options := restic.RestoreOptions{Sparse: t.Backup.Sparse, Verify: !t.stagesMove()}
 	if err := repo.Restore(ctx, t.Backup.ID, dir, options); err != nil {
 		return err
 	}
-	madeHoles := repo.Program.RestoresHoles() && !resumed
-	if t.Preliminary || madeHoles || !t.Backup.Sparse {
+	// restic makes holes only in new files.
+	if t.Preliminary || !resumed || !t.Backup.Sparse {
 		return nil
 	}
 	return punchHoles(ctx, dir)
 }
 
 // prepareEmpty checks that the backup fits into an empty directory, and that its files inherit no ACL.
-func (t *task) prepareEmpty(program restic.Program, dir string) error {
+func (t *task) prepareEmpty(dir string) error {
 	_ = unix.Removexattr(dir, defaultACL) // most have none
-	need := t.Backup.Used
-	if !program.RestoresHoles() {
-		need = max(need, t.Backup.Bytes)
-	}
-	return disk.Check(dir, need)
+	return disk.Check(dir, t.Backup.Used)
 }
 
 // keepPlainFiles removes all from an earlier copy but directories, and regular files with one link.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
-	"github.com/kelp-project/kelp/pkg/volumes/restic"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -174,15 +173,8 @@ func (t *task) own(at job.Target) (volumedir.Volume, error) {
 	return v, err
 }
 
-func (t *task) reportRestic(ctx context.Context, result *job.Report) {
-	if _, err := restic.Find(ctx, t.Paths.Bin); err != nil {
-		result.Restic = err.Error() // the reader adds the node and the advice
-	}
-}
-
-// measureAll reports the space that each volume takes, and whether restic works.
+// measureAll reports the space that each volume takes.
 func (t *task) measureAll(ctx context.Context, result *job.Report) error {
-	t.reportRestic(ctx, result)
 	found, err := t.storage().Inventory()
 	result.Used, result.Unwritable = map[string]int64{}, found.ReadOnly || found.Full
 	t.measureStatic(ctx, result)

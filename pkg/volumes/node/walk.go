@@ -12,8 +12,6 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
 const (
@@ -83,8 +81,6 @@ func isDirectory(st *unix.Stat_t) bool { return st.Mode&unix.S_IFMT == unix.S_IF
 type usage struct {
 	bytes  int64
 	sparse bool // a file has holes
-	// rawLink is the quoted name of a link whose target is not UTF-8, or "".
-	rawLink string
 	// changed is the latest ctime, which pods cannot set. The directory itself counts with its mtime,
 	// because a rename changes its ctime.
 	changed time.Time
@@ -100,9 +96,6 @@ func measure(ctx context.Context, path string) (u usage, err error) {
 	err = walk(ctx, path, func(dir int, name string, st *unix.Stat_t) error {
 		if at := time.Unix(st.Ctim.Unix()); at.After(u.changed) {
 			u.changed = at
-		}
-		if !utf8.ValidString(linkTarget(dir, name, st)) {
-			u.rawLink = quotePath(name)
 		}
 		size := st.Blocks * 512
 		if isRegular(st) {
@@ -130,7 +123,7 @@ func markRecent(ctx context.Context, path string, since time.Time) error {
 	})
 }
 
-// punchHoles frees the blocks that contain only zeros, for a restic that has written them.
+// punchHoles frees the blocks that contain only zeros.
 func punchHoles(ctx context.Context, path string) error {
 	buffer := make([]byte, 1<<20)
 	return walk(ctx, path, func(dir int, name string, st *unix.Stat_t) error {
@@ -193,17 +186,8 @@ func linkTarget(dir int, name string, st *unix.Stat_t) string {
 	return string(text[:n])
 }
 
-// checkRawLink returns an error if restic would change a link whose target is not UTF-8. Without such a
-// link, its name is "".
-func (t *task) checkRawLink(program restic.Program, link string) error {
-	if link == "" || program.KeepsRawLinks() {
-		return nil
-	}
-	return fmt.Errorf("restic %s on %s cannot copy link %s, because its target is not UTF-8: upgrade restic to 0.16 or later", program.Version, t.Name, link)
-}
-
 // findChangedLink returns the quoted name of a restored link whose target has the character with which
-// an old restic replaces invalid bytes, or "".
+// restic before 0.16 has replaced invalid bytes when it made the backup, or "".
 func findChangedLink(ctx context.Context, path string) (link string, err error) {
 	err = walk(ctx, path, func(dir int, name string, st *unix.Stat_t) error {
 		if strings.Contains(linkTarget(dir, name, st), string(utf8.RuneError)) {

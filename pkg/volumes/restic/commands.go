@@ -26,8 +26,8 @@ func (r Repository) Init(ctx context.Context) error {
 
 // Snapshot is the result of a backup.
 type Snapshot struct {
-	ID    string // older versions of restic report the short form
-	Bytes int64  // the size of the files
+	ID    string
+	Bytes int64 // the size of the files
 }
 
 // Backup saves a directory under its own name, with its owner and mode. Files that are deleted
@@ -62,33 +62,26 @@ func (r Repository) backup(ctx context.Context, dir string, flags ...string) (Sn
 
 // RestoreOptions are the options of Restore.
 type RestoreOptions struct {
-	// Sparse makes holes of zeros, if the program RestoresHoles.
+	// Sparse makes holes of zeros.
 	Sparse bool
 	// Verify reads the files again, and compares their content with the snapshot.
 	Verify bool
 }
 
-// Restore writes the directory of a snapshot into target, which must exist. Unless the program
-// RestoresChanges, target must be empty. Otherwise it may contain directories, and regular files with
-// one link.
+// selinuxLabel is the extended attribute that SELinux gives each new file, and refuses to remove.
+const selinuxLabel = "security.selinux"
+
+// Restore writes the directory of a snapshot into target, which must exist. It may contain directories,
+// and regular files with one link. Those that the snapshot lacks are deleted.
 func (r Repository) Restore(ctx context.Context, id, target string, o RestoreOptions) error {
-	args := []string{"restore", "--json", noLock, "--target=" + target}
-	if o.Sparse && r.Program.RestoresHoles() {
+	args := []string{"restore", "--json", noLock, "--target=" + target, "--delete", "--exclude-xattr=" + selinuxLabel}
+	if o.Sparse {
 		args = append(args, "--sparse")
 	}
 	if o.Verify {
 		args = append(args, "--verify")
 	}
-	if r.Program.RestoresChanges() {
-		args = append(args, "--delete")
-	}
-	if r.Program.atLeast(withXattrFilter) {
-		args = append(args, "--exclude-xattr="+selinuxLabel)
-	}
-	out, err := r.run(ctx, command{args: append(args, "--", id), confined: target})
-	if err != nil && out.onlyLabelsStayed() {
-		return nil
-	}
+	_, err := r.run(ctx, command{args: append(args, "--", id), confined: target})
 	return err
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,21 +55,18 @@ type message struct {
 	Modifier   string `json:"modifier"`
 	During     string `json:"during"`
 	Error      struct {
-		Message string        `json:"message"`
-		Errno   syscall.Errno `json:"Err"` // instead of the message, in older versions
+		Message string `json:"message"`
 	} `json:"error"`
 }
 
 // output is what restic has printed.
 type output struct {
-	dir      string // restic's working directory
 	target   string // of a restore; its long path would hide the cause of an error
 	progress func(done, total int64)
 	each     func(message)
 	summary  message
 	ids      []string // the lines that are IDs
 
-	labelErrors
 	complaints []string
 	unreadable string // the first file of a backup that exists and could not be read, with the reason
 }
@@ -101,16 +97,8 @@ func (o *output) complaint(line []byte) {
 	var m message
 	_ = json.Unmarshal(line, &m) // other lines are text, and a field of an unexpected type stays empty
 	text := cmp.Or(m.Message, m.Error.Message, string(line))
-	if o.count(text) {
-		return
-	}
 	if m.Type == "error" {
-		if m.Error.Errno != 0 {
-			text = m.Item + ": " + m.Error.Errno.Error()
-		} else if m.Error.Message == "" && m.Item != "" {
-			text = "cannot read " + m.Item
-		}
-		if m.During == "scan" || strings.HasSuffix(text, syscall.ENOENT.Error()) || m.Error.Message == "" && m.Error.Errno == 0 && o.vanished(m.Item) {
+		if m.During == "scan" || strings.HasSuffix(text, syscall.ENOENT.Error()) {
 			return
 		}
 		o.unreadable = cmp.Or(o.unreadable, text)
@@ -124,16 +112,6 @@ func (o *output) complaint(line []byte) {
 		return
 	}
 	o.complaints = append(o.complaints[:min(len(o.complaints), maxComplaints-1)], short)
-}
-
-// vanished reports whether a file no longer exists. restic 0.14 reports some errors without a cause,
-// such as that for a directory that it cannot list.
-func (o *output) vanished(path string) bool {
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(o.dir, path)
-	}
-	var st syscall.Stat_t
-	return syscall.Lstat(path, &st) == syscall.ENOENT
 }
 
 // isStackTrace reports whether a line belongs to the stack trace that restic adds to some errors.

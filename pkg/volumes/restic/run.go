@@ -1,7 +1,6 @@
 package restic
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -52,27 +51,32 @@ var errIncomplete = errors.New("some files could not be read")
 // exitIncomplete is restic's exit status for errIncomplete.
 const exitIncomplete = 3
 
+// deviceFeature keeps restic from storing the device number of each file. That number differs between
+// snapshots of btrfs, so their backups would share no directories.
+//
+// Upstream (restic 0.18): the feature is alpha, and restic refuses to start with one that it does not know.
+// Remove it when it is the default. TestBackupOfNewSubvolumeSnapshotAddsNothing shows its effect.
+const deviceFeature = "device-id-for-hardlinks"
+
 func (r Repository) run(ctx context.Context, c command) (*output, error) {
-	out := &output{dir: c.dir, progress: r.Progress, each: c.each}
+	out := &output{progress: r.Progress, each: c.each}
 	if c.args[0] == "restore" {
 		out.target = c.confined
 	}
-	ctx, abort := context.WithCancelCause(ctx)
-	defer abort(nil)
-	complaint := func(line []byte) {
-		// restic 0.14 asks for each missing file again and again, for a minute.
-		if out.complaint(line); c.args[0] == "check" && bytes.HasSuffix(line, []byte("does not exist")) {
-			abort(fmt.Errorf("restic check: %s", line))
-		}
+	program, release, err := r.Program(ctx)
+	if err != nil {
+		return out, err
 	}
-	cmd := child.Command(ctx, r.Program.Path)
+	defer release()
+	cmd := child.Command(ctx, program[0], program[1:]...)
 	cmd.Dir, cmd.WaitDelay = c.dir, 5*time.Second
-	cmd.Stdout, cmd.Stderr = &lines{each: out.result}, &lines{each: complaint}
+	cmd.Stdout, cmd.Stderr = &lines{each: out.result}, &lines{each: out.complaint}
 	// Without kelp's environment, which has its proxy and may have settings for the user's restic.
 	cmd.Env = []string{"RESTIC_REPOSITORY=" + r.URL, "RESTIC_PROGRESS_FPS=1", "TMPDIR=" + disk.TempDir(os.TempDir(), "/tmp")}
-	// HTTP/1.1 saves the server a quarter of its CPU time. restic 0.18 sets up HTTP/2 itself, and ignores this.
-	cmd.Env = append(cmd.Env, "GODEBUG=http2client=0")
-	cmd.Env = append(cmd.Env, "RESTIC_FEATURES="+r.Program.features())
+	cmd.Env = append(cmd.Env, "GODEBUG=netdns=go", "RESTIC_FEATURES="+deviceFeature) // it resolves names as kelp does
+	limits := ownLimits()
+	cmd.Env = append(cmd.Env, limits.env...)
+	cmd.Args = append(cmd.Args, limits.flags...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	for flag, secret := range map[string][]byte{"--password-file": []byte(r.Password), "--tls-client-cert": r.Identity} {
 		if secret == nil {
@@ -95,7 +99,7 @@ func (r Repository) run(ctx context.Context, c command) (*output, error) {
 		cmd.Args = append(cmd.Args, "--cache-dir="+r.CacheDir, "--cleanup-cache")
 	}
 	cmd.Args = append(cmd.Args, c.args...)
-	err := confined.OnOwnThread(func() error {
+	err = confined.OnOwnThread(func() error {
 		if !r.Urgent {
 			lowerPriority()
 		}

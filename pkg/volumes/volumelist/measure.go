@@ -14,9 +14,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// Measure sets the space that the volumes use now, if their nodes respond before ctx is done. It
-// returns why nodes cannot run restic, by node.
-func (c Lister) Measure(ctx context.Context, list []Status) map[string]string {
+// Measure sets the space that the volumes use now, if their nodes respond before ctx is done.
+func (c Lister) Measure(ctx context.Context, list []Status) {
 	byNode := map[string][]*Status{}
 	for i := range list {
 		if s := &list[i]; !s.Lost && !s.Deleted {
@@ -36,17 +35,12 @@ func (c Lister) Measure(ctx context.Context, list []Status) map[string]string {
 		return c.AskOnce(ctx, node, j)
 	})
 	lags.Wait()
-	problems := map[string]string{}
 	for _, a := range answers {
 		for _, s := range byNode[a.Machine] {
 			s.measured(a.Value, a.Err)
 		}
-		if a.Value.Restic != "" {
-			problems[a.Machine] = job.Reason(a.Value.Restic)
-		}
 	}
 	c.addNewestCopies(ctx, list)
-	return problems
 }
 
 // measured adds the report of the volume's node. Without a size, that of the last backup remains.

@@ -2,17 +2,14 @@ package backups
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
-	"github.com/kelp-project/kelp/pkg/volumes/restic"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
@@ -20,13 +17,6 @@ import (
 func CheckVolumeBackups(e evidence.Evidence) (list []finding.Finding) {
 	if e.Volumes.Err != "" {
 		return []finding.Finding{finding.NewUnknown(finding.SubjectVolumes, "the sizes and backups of volumes were not checked: "+e.Volumes.Err)}
-	}
-	for _, node := range slices.Sorted(maps.Keys(e.Volumes.Restic)) {
-		if e.NeedsRestic(node) {
-			text := "node " + node + " cannot back up or restore its volumes"
-			f := finding.NewProblem(finding.SubjectVolumes, text, e.Volumes.Restic[node], suggest.On(node, restic.InstallHint))
-			list = append(list, f.WithCode(verdict.ClusterProblem))
-		}
 	}
 	backsUp := e.Config.Snapshots.Volumes || slices.ContainsFunc(e.Volumes.List, func(s volumelist.Status) bool { return s.Last != nil })
 	for _, s := range e.Volumes.List {

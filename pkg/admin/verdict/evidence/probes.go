@@ -67,18 +67,6 @@ func ProbeStorage(ctx context.Context, e Evidence, client objects.Client) (func(
 	}, nil
 }
 
-// ProbeRestic asks the nodes that need restic whether they can run it.
-func ProbeRestic(ctx context.Context, e Evidence, _ objects.Client) (func(*Evidence), error) {
-	var asked []string
-	for _, n := range respondingNodes(e) {
-		if e.NeedsRestic(n.Name) {
-			asked = append(asked, n.Name)
-		}
-	}
-	problems, err := resticProblems(ctx, e.Config, asked)
-	return func(e *Evidence) { e.Volumes.Restic = problems }, err
-}
-
 // ProbeImages asks the servers for their copies of the imported images.
 func ProbeImages(ctx context.Context, e Evidence, _ objects.Client) (func(*Evidence), error) {
 	images := observeImages(ctx, e.Config)

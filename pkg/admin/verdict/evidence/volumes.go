@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
@@ -19,8 +18,7 @@ import (
 // Volumes are the local volumes of the cluster, with their sizes and backups.
 type Volumes struct {
 	List   []volumelist.Status
-	Restic map[string]string // why a node cannot run restic
-	Unused []copies.Copy     // that can have writes which the volumes lack
+	Unused []copies.Copy // that can have writes which the volumes lack
 	Err    string
 	// StandbysJudged has the time at which the leader last judged the standby copy of each claim.
 	StandbysJudged map[string]time.Time
@@ -73,39 +71,9 @@ func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.Persist
 	}
 	var searching sync.WaitGroup
 	searching.Go(func() { v.Unused, _ = volumelist.For(cluster).UnusedCopies(ctx) }) // other checks report nodes and the API
-	v.Restic = volumelist.For(cluster).Measure(ctx, v.List)
+	volumelist.For(cluster).Measure(ctx, v.List)
 	searching.Wait()
 	return v
-}
-
-// NeedsRestic reports whether a node has a volume that is backed up, restored or moved.
-func (e Evidence) NeedsRestic(node string) bool {
-	for _, s := range e.Volumes.List {
-		isRelevant := e.Config.Snapshots.Volumes || s.Unprotected != "" || s.Operation != ""
-		if s.Node == node && !s.Excluded && isRelevant {
-			return true
-		}
-	}
-	return false
-}
-
-// resticProblems returns the value of Volumes.Restic for some nodes. Other checks report a node that is silent.
-func resticProblems(ctx context.Context, cfg config.Config, nodes []string) (map[string]string, error) {
-	if len(nodes) == 0 {
-		return nil, nil
-	}
-	cluster, err := volumes.Open(cfg)
-	if err != nil {
-		return nil, err
-	}
-	defer cluster.Close()
-	problems := map[string]string{}
-	for _, a := range fanout.Ask(ctx, nodes, 2*dialTimeout, cluster.ResticProblem) {
-		if a.Value != "" {
-			problems[a.Machine] = a.Value
-		}
-	}
-	return problems, nil
 }
 
 func lacksISCSI() bool {

@@ -21,8 +21,6 @@ import (
 const (
 	// probeAge is how long the good result of a probe is used again.
 	probeAge = 5 * time.Minute
-	// resticAge is longer, because that probe starts a process on each node with volumes.
-	resticAge = 15 * time.Minute
 	// socketsAge is shorter than the interval of the history, so that each minute has an observation.
 	socketsAge = 50 * time.Second
 	// probeTimeout is longer than the limits of the single requests of a probe.
@@ -49,7 +47,6 @@ var probes = []*probe{
 	{observe: evidence.ProbeDNS, maxAge: probeAge, isBad: func(e evidence.Evidence) bool { return e.DNS.Err != "" }},
 	{observe: evidence.ProbeNodes, maxAge: probeAge, isBad: findsUnreachableNode},
 	{observe: evidence.ProbeStorage, maxAge: probeAge, isBad: findsProblem(storage.Check, storage.CheckLonghorn)},
-	{observe: evidence.ProbeRestic, maxAge: resticAge, isBad: func(e evidence.Evidence) bool { return len(e.Volumes.Restic) > 0 }},
 	{observe: evidence.ProbeImages, maxAge: probeAge, isBad: findsProblem(storage.CheckImages)},
 	{observe: evidence.ProbeKeys, maxAge: probeAge, isBad: lacksKeys},
 	{observe: probeSockets, maxAge: socketsAge, isBad: sites.NeedsSockets},

@@ -100,8 +100,6 @@ type Job struct {
 	Compare bool `json:"compare,omitempty"`
 	// Afresh makes a backup read all files, and a stage write all.
 	Afresh bool `json:"afresh,omitempty"`
-	// RawLink is a link in the volume of a move whose target is not UTF-8.
-	RawLink string `json:"rawLink,omitempty"`
 	// Digest is what a digest job reads.
 	Digest *DigestRequest `json:"digest,omitempty"`
 	// Read is the data that a check reads. Without it, that is a sample.
@@ -232,7 +230,6 @@ type Copied struct {
 	FirstPass string            `json:"firstPass,omitempty"` // the ID of a snapshot to delete
 	Created   bool              `json:"created,omitempty"`   // the job has created the repository
 	Missing   bool              `json:"missing,omitempty"`   // the storage no longer has the repository
-	RawLink   string            `json:"rawLink,omitempty"`   // a link whose target is not UTF-8
 	Error     string            `json:"error,omitempty"`
 }
 

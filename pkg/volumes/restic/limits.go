@@ -1,0 +1,38 @@
+package restic
+
+import (
+	"os"
+	"runtime"
+	"strconv"
+
+	"github.com/kelp-project/kelp/pkg/internal/memory"
+)
+
+const (
+	// memoryPerThread is how much memory a machine must have for each thread of restic. A thread takes about
+	// 30 MB, with its compressor and its buffers.
+	memoryPerThread = 512 << 20
+	// smallMachine is the memory below which restic is also slowed down in other ways to need less.
+	smallMachine = 2 * memoryPerThread
+)
+
+// limits are the variables and the flags that keep restic from taking the memory of pods.
+type limits struct {
+	env   []string
+	flags []string
+}
+
+// ownLimits returns the limits for this machine, whose size can change while kelp runs.
+func ownLimits() limits { return limitsFor(memory.Total(os.DirFS("/")), runtime.GOMAXPROCS(0)) }
+
+// limitsFor returns the limits for a machine with a memory in bytes, and a number of processors.
+func limitsFor(total uint64, processors int) limits {
+	threads := max(1, min(total/memoryPerThread, uint64(processors)))
+	l := limits{env: []string{"GOMAXPROCS=" + strconv.FormatUint(threads, 10)}}
+	if total < smallMachine {
+		// Each connection has a pack in memory, or in the page cache. Prune needs two connections.
+		l.env = append(l.env, "GOGC=20", "RESTIC_READ_CONCURRENCY=1", "RESTIC_PACK_SIZE=4")
+		l.flags = []string{"--option=rest.connections=2"}
+	}
+	return l
+}

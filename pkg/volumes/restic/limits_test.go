@@ -1,0 +1,21 @@
+package restic
+
+import (
+	"math"
+	"slices"
+	"testing"
+)
+
+func TestResticGetsFewerThreadsWithLessMemory(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		memory  uint64
+		threads string
+		slowed  bool
+	}{{460 << 20, "1", true}, {950 << 20, "1", true}, {1900 << 20, "3", false}, {64 << 30, "8", false}, {math.MaxUint64, "8", false}} {
+		l := limitsFor(c.memory, 8)
+		if !slices.Contains(l.env, "GOMAXPROCS="+c.threads) || (len(l.flags) > 0) != c.slowed {
+			t.Errorf("with %d MiB and 8 processors, the limits are %+v", c.memory>>20, l)
+		}
+	}
+}
