@@ -4,7 +4,7 @@
 #	sh wordpress-check.sh                              run the check
 #	sh wordpress-check.sh --remove NAMESPACE [BACKUP]  remove what a failed check has left
 #
-# Run it as root on a server, with wordpress.yaml in the same directory. It needs curl and restic.
+# Run it as root on a server, with wordpress.yaml in the same directory. It needs curl.
 # It deploys that file into a new namespace, publishes a post with a file, and backs up both volumes.
 # Then it deletes the namespace and its data in the trash, restores the backup, and reads the site.
 #
@@ -78,8 +78,6 @@ check_requirements() {
 	command -v curl >/dev/null || refuse "curl is not installed: run apt-get install curl"
 	data_dir=$(kelp config show | awk '$1 == "dataDir" { print $2 }')
 	data_dir=${data_dir:-/var/lib/kelp}
-	restic=$(PATH=$data_dir/bin:$PATH command -v restic) ||
-		refuse "restic is not installed: run apt-get install restic; kelp needs version 0.14 or later"
 	kubectl get storageclass local-path >/dev/null || refuse "the cluster lacks the StorageClass local-path"
 }
 
@@ -101,7 +99,6 @@ print_facts() {
 	fact kelp "$(kelp version | head -n 1)"
 	fact runtime "$(kubectl get nodes --output=jsonpath="$runtimes" | sort | uniq -c | awk '{ printf "%s on %d node(s) ", $2, $1 }')"
 	fact containers "$(kelp status --components 2>/dev/null | sed -n 's/^containerd .*\(pods start with .*\)/\1/p')"
-	fact restic "$("$restic" version)"
 }
 
 # create_namespace fails if the namespace exists. Its label shows that this script may delete it.

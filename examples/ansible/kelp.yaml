@@ -18,21 +18,8 @@
         - not hostvars[groups.servers[0]].kelp_identity.stat.exists | default(true)
 
     - name: Install packages
-      ansible.builtin.apt: {name: [nftables, iproute2, kmod, openssl, restic], cache_valid_time: 86400}
+      ansible.builtin.apt: {name: [nftables, iproute2, kmod, openssl], cache_valid_time: 86400}
       tags: packages
-
-    - name: Read the version of restic
-      ansible.builtin.command: restic version
-      register: kelp_restic
-      changed_when: false
-      failed_when: false # only backups of volumes need it
-
-    - name: Warn if restic cannot back up volumes
-      ansible.builtin.debug:
-        msg: >-
-          Backups of volumes need restic 0.14 or later. Put a release from restic.net into
-          /usr/local/bin. See "Install restic" in docs/data.md.
-      when: (kelp_restic.stdout | default('')).split()[1] | default('0') is version('0.14', '<')
 
     - name: Copy install.sh and the binary
       ansible.builtin.copy: {src: files/, dest: /opt/kelp-install/, mode: "0644"}

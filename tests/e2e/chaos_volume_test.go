@@ -71,6 +71,7 @@ func (c *chaos) restoreVolume(t *testing.T, s *scenario.Server) {
 func (c *chaos) backUpVolume(t *testing.T, s *scenario.Server) []record {
 	want := c.acknowledged(t)
 	operation("volume", "backup", recordsClaim)(t, s)
+	s.InstallOldestRestic(t)
 	backup := parseRecords(t, s.MustShell(t, `credentials=$(`+hosts.KelpPath+` volume credentials `+recordsClaim+`)
 eval "$credentials"
 target=$(mktemp -d)

@@ -37,22 +37,21 @@ func TestAdviceOfDoctorMendsStorage(t *testing.T) {
 	})
 }
 
-// stallingRestic makes backups, but never finishes a restore.
-const stallingRestic = `#!/bin/sh
-case " $* " in *" restore "*) exec tail -f /dev/null ;; esac
-exec /root/restic "$@"
-`
+// stallRestic makes kelp wait before it starts restic, as if another process were unpacking it.
+const stallRestic = "systemd-run -q --unit=stall-restic --service-type=notify --property=NotifyAccess=all flock " +
+	scenario.DataDir + "/bin/.versions/.lock sh -c 'systemd-notify --ready; exec tail -f /dev/null'"
 
 func mendBackup(t *testing.T, s *scenario.Server) {
 	s.Apply(t, scenario.SiteWithVolume)
 	s.WriteSite(t, "saved")
-	s.MustShell(t, "mv /usr/bin/restic /root/restic")
-	s.CheckError(t, "restic is not installed", "volume", "backup")
-	s.MustWriteFile(t, "/usr/bin/restic", stallingRestic)
-	s.MustShell(t, "chmod +x /usr/bin/restic")
+	s.MustKubectl(t, "annotate", "pods", "--selector=app=site", "backup.kelp.io/pre-command=echo not-now >&2; false")
+	s.CheckError(t, "not-now", "volume", "backup")
+	s.MustKubectl(t, "annotate", "pods", "--selector=app=site", "backup.kelp.io/pre-command-")
 	mendWith(t, s, "warning default/pages has no recent backup", "kelp volume backup")
 
 	s.WriteSite(t, "newer")
+	s.MustShell(t, stallRestic)
+	defer s.MustShell(t, "systemctl stop stall-restic")
 	s.MustShell(t, "systemd-run -q kelp volume restore pages")
 	mendWith(t, s, "warning default/pages is being restored or moved", "kelp volume cancel")
 	s.AwaitSite(t, "newer")

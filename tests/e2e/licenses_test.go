@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -42,6 +43,7 @@ func TestLicensesCoverAllThatIsShipped(t *testing.T) {
 	for _, path := range shippedPrograms(t) {
 		checkLicensedParts(t, path, partsOf[filepath.Base(path)])
 	}
+	checkPartsOfRestic(t, partsOf["restic"])
 	images, err := filepath.Glob("../../pkg/node/images/embedded/*.tar")
 	if err != nil || len(images) == 0 {
 		t.Fatalf("found no embedded images: %v", err)
@@ -55,6 +57,25 @@ func TestLicensesCoverAllThatIsShipped(t *testing.T) {
 	for _, title := range []string{"Apache License", "GNU GENERAL PUBLIC LICENSE", "GNU LESSER GENERAL PUBLIC LICENSE", "Mozilla Public License"} {
 		if !strings.Contains(notices, title) {
 			t.Errorf("kelp licenses lacks the text of the %s", title)
+		}
+	}
+}
+
+// checkPartsOfRestic compares the parts of restic with those that Debian's package names.
+func checkPartsOfRestic(t *testing.T, listed []string) {
+	t.Helper()
+	control, err := os.ReadFile("../../.build/restic/" + runtime.GOARCH + "/control/restic")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"restic ", "libc6 ", "golang-github-restic-chunker "}
+	_, builtUsing, _ := strings.Cut(string(control), "\nBuilt-Using:")
+	for _, source := range regexp.MustCompile(`(\S+) \(= (\S+)\)`).FindAllStringSubmatch(builtUsing, -1) {
+		want = append(want, source[1]+" "+source[2])
+	}
+	for _, start := range want {
+		if !slices.ContainsFunc(listed, func(part string) bool { return strings.HasPrefix(part, start) }) {
+			t.Errorf("kelp licenses lacks %s of restic", start)
 		}
 	}
 }

@@ -95,10 +95,15 @@ for file in image/var/lib/dpkg/status.d/*; do
 	test -s "image/usr/share/doc/${file##*/}/copyright" || echo "notice of ${file##*/}"
 	cat "$file" - <<<$'Status: install ok installed\n' >>dpkg/status
 done
+restic=$OLDPWD/.build/restic/$ARCHS
+mkdir dpkg-restic
+for file in "$restic"/control/*; do cat "$file" - <<<$'Status: install ok installed\n'; done >dpkg-restic/status
 format='${source:Package}_${source:Version}\n'
 dpkg-query --admindir=dpkg --show --showformat="$format" >wanted
 test -s wanted
 dpkg-query --show --showformat="$format" busybox-static ca-certificates libc6-dev libseccomp-dev >>wanted
+dpkg-query --admindir=dpkg-restic --show --showformat="$format" >>wanted
+tr = _ <"$restic/built-using" >>wanted
 for name in $(sed 's/_[0-9]*:/_/' wanted | sort --unique); do
 	test -s sources/debian/*/"$name.dsc" || echo "source $name"
 done

@@ -61,12 +61,8 @@ func (c standbyCluster) roles(t *testing.T) (r standbyRoles) {
 	return r
 }
 
-// move moves the database to its standby, on machines without restic.
+// move moves the database to its standby.
 func (c standbyCluster) move(t *testing.T, r standbyRoles) {
-	for _, s := range c.servers {
-		s.MustShell(t, "mv /usr/bin/restic /root/restic")
-		defer s.MustShell(t, "mv /root/restic /usr/bin/restic")
-	}
 	r.third.MustShell(t, "kelp volume move "+c.orders.Claim+" "+r.standby.Name)
 	c.orders.AwaitRowOn(t, r.standby.Name)
 	if lost := c.orders.Check(t, r.third); lost > 0 {

@@ -48,8 +48,31 @@ status=/proc/$(systemctl show -p MainPID --value kelp)/status
 echo "memory: machine $(megabytes MemTotal /proc/meminfo) MB, available $(megabytes MemAvailable /proc/meminfo), anonymous $(megabytes AnonPages /proc/meminfo), of it kelp $(megabytes RssAnon $status)"
 `
 
+// vmSiteData writes more than the machine can cache: a file of 200 MB, like a database, and 3,000 uploads
+// with 200 MB that can be compressed.
+const vmSiteData = inVMVolume + `
+head -c 200M /dev/urandom >database
+mkdir uploads
+head -c 150M /dev/urandom | base64 | split -a 4 -b 70000 - uploads/
+sync
+`
+
+// vmVisitsDuringBackup visits the site until a backup has ended. It fails if a visit or the backup does.
+const vmVisitsDuringBackup = `
+kelp volume backup files &
+backup=$! visits=0 least=
+while kill -0 $backup 2>/dev/null; do
+	busybox wget -q -O /dev/null http://10.0.2.15/
+	available=$(($(grep -m1 ^MemAvailable: /proc/meminfo | tr -dc 0-9) / 1024))
+	least=$((available < ${least:-$available} ? available : ${least:-$available})) visits=$((visits + 1))
+	sleep 1
+done
+wait $backup
+echo "backup: $visits visits, at least $least MB of memory available"
+`
+
 // A server with the default settings serves a site with five pods on a machine with 512 MB and no
-// swap. Nothing is evicted, killed or restarted.
+// swap, also while it backs up a volume. Nothing is evicted, killed or restarted.
 func TestVirtualMachineWith512MB(t *testing.T) {
 	needMachine(t)
 	files := installFiles(t, kelpBinary(t))
@@ -73,13 +96,16 @@ func TestVirtualMachineWith512MB(t *testing.T) {
 		return nil
 	})
 	m.passed("five pods respond")
+	m.addVolume()
+	m.run(vmSiteData)
+	m.passed(m.run(vmVisitsDuringBackup))
 	m.passed(m.run(vmVisits))
 	m.check("grep oom_kill /proc/vmstat", "oom_kill 0")
 	m.check("systemctl show --value -p NRestarts kelp", "0")
 	if events := m.kubectl("get", "events", "-A", "-o=jsonpath={.items[*].reason}"); strings.Contains(events, "Evict") || strings.Contains(events, "InsufficientMemory") {
 		t.Errorf("the kubelet lacked memory: %s", events)
 	}
-	if restarts := m.kubectl("get", "pods", "-A", "-o=jsonpath={.items[*].status.containerStatuses[*].restartCount}"); restarts != "0 0 0 0 0 0 0" {
-		t.Errorf("the restarts of the site, the gateway and CoreDNS are %s", restarts)
+	if restarts := m.kubectl("get", "pods", "-A", "-o=jsonpath={.items[*].status.containerStatuses[*].restartCount}"); restarts != "0 0 0 0 0 0 0 0" {
+		t.Errorf("the restarts of the site, the pod with the volume, the gateway and CoreDNS are %s", restarts)
 	}
 }

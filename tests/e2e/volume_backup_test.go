@@ -116,18 +116,21 @@ func expectIn(t *testing.T, text string, parts ...string) {
 
 func (c *volumeCluster) backUp(t *testing.T) {
 	s := c.server
-	c.agent.MustShell(t, "mv /usr/bin/restic /root/restic")
-	s.CheckError(t, "restic is not installed on vol-agent: run apt-get install restic", "volume", "backup")
-	out, _ := c.agent.Kelp(t, "check")
-	expectIn(t, out, "apt-get install restic", "/usr/local/bin")
-	s.AwaitDiagnosis(t, scenario.Soon, "problem", "node vol-agent cannot back up or restore its volumes")
+	// kelp neither runs nor replaces a restic of the user.
+	const usersRestic = scenario.DataDir + "/bin/restic"
+	c.agent.MustShell(t, "ln -s /bin/false "+usersRestic+"; ln -s /bin/false /usr/local/bin/restic")
+	c.agent.AwaitOutput(t, "ls "+scenario.DataDir+"/bin/.versions | cut -d- -f1", "runtime")
+	const setHook = "kelp kubectl -n shop annotate pods --all --overwrite backup.kelp.io/pre-command="
+	s.MustShell(t, setHook+"'echo not-now >&2; false'")
+	s.CheckError(t, "not-now", "volume", "backup")
 	s.AwaitEvent(t, "shop", "data", "VolumeBackupFailed")
-	out, _ = s.Kelp(t, "status")
+	out, _ := s.Kelp(t, "status")
 	expectIn(t, out, "1 without a recent backup")
-	c.agent.MustShell(t, "mv /root/restic "+scenario.DataDir+"/bin/restic")
+	s.MustShell(t, setHook+"'touch /data/locked'")
 
 	expectIn(t, s.RunBlock(t, "data.md", "backup", nil), "Backed up 1 of 1 volumes", "s3://backups/one", "hooks+freeze", "larger than requested")
 	c.agent.MustShell(t, "cd "+shopData+" && test ! -e locked")
+	c.agent.AwaitOutput(t, "readlink "+usersRestic, "/bin/false")
 	s.AwaitEvent(t, "shop", "data", "VolumeLargerThanRequested")
 	hosts.Eventually(t, scenario.Ready, "the metrics show the volume", func(ctx context.Context) error {
 		_, err := s.Shell(ctx, `kelp kubectl get --raw /v1-kelp/metrics | grep 'kelp_volume_backup_overdue{.*"data"} 0'`)
@@ -316,6 +319,7 @@ func (c *volumeCluster) loseNode(t *testing.T) {
 }
 
 func (c *volumeCluster) readWithoutKelp(t *testing.T) {
+	c.server.InstallOldestRestic(t)
 	c.store.MustShell(t, "cd /var/tmp/store/backups/one/volumes; ls */snapshots/*; ! ls */locks/*")
 	c.server.MustShell(t, fmt.Sprintf("cd /root; export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s SSL_CERT_FILE=/etc/kelp/s3-ca.crt\n", scenario.S3Access, scenario.S3Secret)+scenario.Block(t, "recover.md", "restic"))
 	if got := c.server.MustShell(t, "cd /root/restored/pvc-*_shop_data && sha256sum large"); got != c.checksum {

@@ -69,8 +69,8 @@ func TestWordPressCheck(t *testing.T) {
 	t.Run("it names what is missing", func(t *testing.T) {
 		expectIn(t, runCheck(t, s, "setpriv --reuid=65534 "+check, 2), "NOT RUN: the check needs root")
 		expectIn(t, runCheck(t, s, "PATH=/usr/bin "+check, 2), "NOT RUN: kelp is not in PATH")
-		s.MustShell(t, "mkdir /root/few; for name in sh id date dirname mktemp rm kelp curl awk; do ln -s $(command -v $name) /root/few; done")
-		expectIn(t, runCheck(t, s, "PATH=/root/few "+check, 2), "NOT RUN: restic is not installed")
+		s.MustShell(t, "mkdir /root/few; for name in sh id date dirname mktemp rm kelp awk; do ln -s $(command -v $name) /root/few; done")
+		expectIn(t, runCheck(t, s, "PATH=/root/few "+check, 2), "NOT RUN: curl is not installed")
 	})
 	t.Run("it removes no namespace of the owner", func(t *testing.T) {
 		expectIn(t, runCheck(t, s, check+" --remove wordpress", 2), "is not the namespace of a check")
@@ -81,7 +81,7 @@ func TestWordPressCheck(t *testing.T) {
 	t.Run("a correct restore passes", func(t *testing.T) {
 		out := s.RunBlock(t, "wordpress.md", "real-machine", scenario.Placeholders{"examples/", "/srv/"})
 		t.Log(out)
-		expectIn(t, out, "PASSED", "Debian", "containerd://", "restic 0.", scenario.WordPressImage.Name)
+		expectIn(t, out, "PASSED", "Debian", "containerd://", scenario.WordPressImage.Name)
 		checkNoPassword(t, out)
 		s.AwaitOutputWithin(t, scenario.PodUp, stateOutsideCheck, before)
 	})

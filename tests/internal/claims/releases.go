@@ -26,7 +26,7 @@ var releases = []Claim{
 		Packages: []string{"pkg/version/licenses"},
 		Files: []string{
 			"LICENSE", "scripts/build", "scripts/images", "scripts/payload", "scripts/licenses.sh",
-			"scripts/mklicenses", "scripts/debian-parts",
+			"scripts/mklicenses", "scripts/debian-parts", "scripts/restic",
 		},
 	},
 	{

@@ -34,7 +34,7 @@ var volumes = []Claim{
 			"pkg/volumes/internal/operation", "pkg/volumes/internal/shadow", "pkg/volumes/internal/together",
 			"pkg/volumes/internal/descent", "pkg/volumes/planning", "pkg/volumes/retention", "pkg/volumes/volumelist",
 		},
-		Files: []string{"scripts/restic"},
+		Files: []string{"scripts/restic", "scripts/old-restic", "scripts/own-apt", "pkg/node/payload/restic.go"},
 	},
 	{
 		Name: "TestStandbyCopy",

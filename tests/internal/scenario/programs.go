@@ -58,3 +58,19 @@ func (s *Server) InstallPackage(t *testing.T, name string) {
 	}
 	s.MustShell(t, "DEBIAN_FRONTEND=noninteractive dpkg --install --no-triggers --force-unsafe-io "+dir+"/*.deb; rm -r "+dir)
 }
+
+// InstallOldestRestic puts restic 0.14 into the host's PATH, for a step that reads a backup without kelp.
+func (s *Server) InstallOldestRestic(t *testing.T) {
+	t.Helper()
+	unpack := exec.CommandContext(t.Context(), "../../scripts/old-restic")
+	unpack.Stderr = t.Output()
+	program, err := unpack.Output()
+	if err != nil {
+		t.Fatalf("unpack restic 0.14: %v", err)
+	}
+	const copied = "/var/lib/kubelet/restic"
+	if err := s.CopyIn(t.Context(), strings.TrimSpace(string(program)), copied); err != nil {
+		t.Fatal(err)
+	}
+	s.MustShell(t, "install "+copied+" /usr/local/bin/restic; rm "+copied)
+}
