@@ -28,7 +28,7 @@ func TestFullDiskOfSnapshotsLosesNothing(t *testing.T) {
 	var moved planning.Result
 	var moving sync.WaitGroup
 	writeRandom(w.provision("other", "server", "other")+"/large", 2*diskSize)
-	// The move starts when the backup has filled the disk. So both wait for restic's retries at once.
+	// The move starts when the backup has filled the disk.
 	var once sync.Once
 	w.setIntercept(func(next http.Handler, res http.ResponseWriter, req *http.Request) {
 		if next.ServeHTTP(res, req); packsIn(t, w.dir.Path) != before {

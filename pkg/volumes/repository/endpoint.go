@@ -80,6 +80,11 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if status >= http.StatusInternalServerError && repo.Grant != nil && r.Context().Err() == nil {
 		e.recordProblem(r.Context(), repo, err)
 	}
+	// Upstream (restic 0.18): it sends the file again for a quarter of an hour, also while the pods of a move
+	// wait. Remove it when restic gives up at this status. TestFullDiskOfSnapshotsLosesNothing covers it.
+	if status == http.StatusInsufficientStorage {
+		status = http.StatusForbidden
+	}
 	http.Error(w, err.Error(), status)
 }
 
