@@ -59,6 +59,15 @@ func TestNoticesOfLinkedCodeArePrintedOnce(t *testing.T) {
 	}
 }
 
+func TestPackageThatIsNotInstalledHasItsOwnNotice(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{"doc/libc6/copyright": "of this machine", "downloaded": "of the shipped version"}
+	got, err := generate(t, files, "debian restic libc6 2.41 @/downloaded\n")
+	if err != nil || !strings.Contains(got, "of the shipped version") || strings.Contains(got, "of this machine") {
+		t.Errorf("the notices are\n%s\n%v", got, err)
+	}
+}
+
 func TestGoWithoutLicenseGetsThatOfItsModule(t *testing.T) {
 	t.Parallel()
 	got, err := generate(t, map[string]string{"go/LICENSE": "", "sys/LICENSE": "terms"}, "go kelp golang.org/x/sys v1 @/sys @/sys\n")
