@@ -129,7 +129,7 @@ Examples:
 			Name: "move", Aliases: []string{"mv"}, Usage: "Move a volume to another node", ArgsUsage: "CLAIM NODE",
 			Description: `Copies the data while the pods run, deletes the pods, copies what has changed, compares the copy
 with its source, and moves the source to the trash. The move continues if you interrupt the command.
-A move to the claim's standby uses that copy, and needs no restic.
+A move to the claim's standby uses that copy.
 
 Examples:
   # Move a volume and its pods to worker-2
