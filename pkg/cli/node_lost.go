@@ -124,13 +124,14 @@ func (l lostCall) offerRestore(ctx context.Context) error {
 	var restorable []planning.Plan
 	var undecided error
 	for _, p := range plans {
+		needsDecision := p.AwaitsNode() || errors.As(p.Err, new(copies.NotConsistentError))
 		switch {
 		case p.Resumes():
 			l.printf("Volume %s is being restored on node %s.", p.Claim, p.Node)
-		case p.AwaitsNode() && l.mayRestore():
+		case needsDecision && l.mayRestore():
 			undecided = errors.Join(undecided, fmt.Errorf("restore %s: %w", p.Claim, p.Err))
 			continue
-		case p.AwaitsNode():
+		case needsDecision:
 			l.printf("Volume %s cannot be restored yet: %v", p.Claim, p.Err)
 			continue
 		case p.Taken.Kind == "":

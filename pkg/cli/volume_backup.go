@@ -70,6 +70,9 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 	for _, l := range set.Lacking {
 		failed = append(failed, fmt.Errorf("back up %s on node %s: %s", l.Claim, l.Node, l.Reason))
 	}
+	for _, l := range set.NotConsistent { // the warning has the cause
+		failed = append(failed, fmt.Errorf("the backup of %s is not consistent, so a restore takes it only by name", l.Claim))
+	}
 	return errors.Join(failed...)
 }
 

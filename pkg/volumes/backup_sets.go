@@ -36,6 +36,17 @@ type Set struct {
 	Volumes    int       `json:"volumes"`           // how many it contains
 	Bytes      int64     `json:"bytes"`             // the size of their files
 	Lacking    []Lack    `json:"lacking,omitempty"`
+	// NotConsistent lists the volumes that it contains although their freeze has failed.
+	NotConsistent []Lack `json:"notConsistent,omitempty"`
+}
+
+// Add counts the backup of a volume.
+func (s *Set) Add(v Volume, b Backup) {
+	s.Volumes++
+	s.Bytes += b.Bytes
+	if b.FreezeFailed() {
+		s.NotConsistent = append(s.NotConsistent, Lack{Claim: v.Name(), Node: v.Node(), Reason: b.NotConsistent})
+	}
 }
 
 // Lack is a volume that is missing in a set.
@@ -89,8 +100,7 @@ func (c *Cluster) SoFar(ctx context.Context, name, reason string) (Set, error) {
 		b, found := done[v.PV.Name]
 		switch {
 		case found:
-			set.Volumes++
-			set.Bytes += b.Bytes
+			set.Add(v, b)
 		case v.Wanted():
 			set.Lacking = append(set.Lacking, Lack{Claim: v.Name(), Node: v.Node(), Reason: reason})
 		}

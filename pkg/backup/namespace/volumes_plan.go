@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -137,7 +138,8 @@ func (r *run) planVolumes(ctx context.Context) error {
 	}
 	for i, plan := range refills.Plans {
 		former := request.Volumes[i]
-		neverBound := field[string](waiting[i].saved(), "spec", "volumeName") == "" && errors.Is(plan.Err, planning.ErrNoData)
+		hasNoCopy := errors.Is(plan.Err, planning.ErrNoData) && !errors.As(plan.Err, new(copies.NotConsistentError))
+		neverBound := field[string](waiting[i].saved(), "spec", "volumeName") == "" && hasNoCopy
 		if !neverBound {
 			r.setVolume(waiting[i], &volume{action: decideDeleted(former.PV, plan.Err), name: former.Name, PV: former.PV, plan: plan, Err: plan.Err})
 			continue

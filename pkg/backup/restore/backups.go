@@ -19,7 +19,7 @@ import (
 // catalogTimeout limits the search for the report. The first start searches without a limit.
 const catalogTimeout = 30 * time.Second
 
-// newestBackups describes the newest backup of each volume next to the snapshot.
+// newestBackups describes the newest backup of each volume next to the snapshot. It prefers a consistent backup.
 func (m *setup) newestBackups(ctx context.Context, at repository.Location) (lines []string) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
@@ -41,8 +41,13 @@ func (m *setup) newestBackups(ctx context.Context, at repository.Location) (line
 		}
 	}
 	for _, backups := range repository.ByVolume(all) {
-		b := backups[0]
-		lines = append(lines, fmt.Sprintf("%s: %s in %s, backed up at %s", b.Repository.Claim, printable.Size(b.Bytes), b.Set, b.Time.UTC().Format(time.RFC3339)))
+		consistent := slices.IndexFunc(backups, func(b repository.Stored) bool { return !b.FreezeFailed() })
+		b := backups[max(consistent, 0)]
+		line := fmt.Sprintf("%s: %s in %s, backed up at %s", b.Repository.Claim, printable.Size(b.Bytes), b.Set, b.Time.UTC().Format(time.RFC3339))
+		if b.FreezeFailed() {
+			line += "; it is not consistent, so only kelp volume restore --snapshot takes it"
+		}
+		lines = append(lines, line)
 	}
 	slices.Sort(lines)
 	return lines

@@ -79,7 +79,7 @@ func (r Rule) released(choice Choice, all []Copy) (stamp descent.Stamp) {
 		return nil
 	}
 	for _, c := range choice.PassedOver {
-		isKnown := c.State == Usable || c.State == Damaged
+		isKnown := c.State == Usable || c.State == Damaged || c.State == NotConsistent
 		isDivergedAncestor := func(b Copy) bool { return b.Backup.Diverged && c.Stamp().Contains(b.Stamp().Last()) }
 		hasDiverged := c.hasDiverged() || c.Backup.Diverged || slices.ContainsFunc(all, isDivergedAncestor)
 		if isKnown && !hasDiverged && c.rank > choice.Taken.rank && c.IsOf(choice.Taken.Identity) {
@@ -137,6 +137,9 @@ func (r Rule) take(own []Copy, wanted Copy, missing error) (Copy, error) {
 	if damaged, found := first(own, isIn(Backup, Damaged)); found {
 		return r.unlessKept(own, damaged), nil
 	}
+	if backup, found := first(own, isIn(Backup, NotConsistent)); found {
+		return Copy{}, NotConsistentError{Backup: backup, IsOnly: true}
+	}
 	if _, err := r.wantedBackup(own); takesAny && errors.Is(err, errUnreachableBackup) {
 		return Copy{}, noCopy{err}
 	}
@@ -147,7 +150,8 @@ func (r Rule) take(own []Copy, wanted Copy, missing error) (Copy, error) {
 func (r Rule) mayIgnore(missing error) bool {
 	nothingNamed := r.Snapshot == "" && r.Entry == ""
 	noneExists := errors.Is(missing, errNoBackup) || errors.Is(missing, errNoEntry) || errors.Is(missing, errUnreachableBackup)
-	return r.Prefer == PreferNewest && nothingNamed && noneExists
+	noneIsUsable := noneExists || errors.As(missing, new(NotConsistentError))
+	return r.Prefer == PreferNewest && nothingNamed && noneIsUsable
 }
 
 // mayTake reports whether a copy needs no decision of a person.

@@ -30,6 +30,9 @@ const (
 	InUse  State = "in-use" // it is the directory that the claim has now
 	// Damaged is a backup in a repository that is damaged or missing. It may still restore.
 	Damaged State = "damaged"
+	// NotConsistent is a backup whose freeze has failed, whatever the state of its repository. It restores without an
+	// error, and an application can then start with wrong data.
+	NotConsistent State = "not-consistent"
 	// Replaced is data that a person has replaced with other data, as after a bad migration.
 	Replaced State = "replaced"
 	// Undated is an entry that a recovery of format 6 has passed over on a guess. Its date can be wrong.
@@ -130,10 +133,12 @@ func (c Copy) String() string {
 func (c Copy) Caveat() string {
 	switch c.State {
 	case Damaged:
-		if c.Backup.Repository.Missing() {
-			return "its repository is missing"
+		return c.Damage()
+	case NotConsistent:
+		if damage := c.Damage(); damage != "" {
+			return "it is not consistent, and " + damage
 		}
-		return "its repository is damaged"
+		return "it is not consistent"
 	case Replaced:
 		return "a restore, undelete or import has replaced it"
 	case Undated:
@@ -146,6 +151,17 @@ func (c Copy) Caveat() string {
 		return "node " + c.Node + " " + describeSilence(c.silence)
 	case Gone:
 		return "server " + c.Node + " has left the cluster"
+	}
+	return ""
+}
+
+// Damage returns what is wrong with the repository of a backup, or "".
+func (c Copy) Damage() string {
+	switch r := c.Backup.Repository; {
+	case r.Missing():
+		return "its repository is missing"
+	case r.Problem != "":
+		return "its repository is damaged"
 	}
 	return ""
 }

@@ -58,7 +58,7 @@ func (f Facts) backupFates(needed map[ID]volumedir.Why) map[ID]volumedir.Fate {
 			r := b.Repository
 			own := b.Descent()
 			own.Damaged = own.Damaged || !r.Location.InBucket() && f.GoneServers[r.Location.Server]
-			isFirstIntact := !own.Damaged && !hasIntact
+			isFirstIntact := !own.Damaged && !own.NotConsistent && !hasIntact
 			switch {
 			case !wanted[r.Name]: // deleting or excluding the claim releases all backups that have not diverged
 				own.Released = !b.Diverged

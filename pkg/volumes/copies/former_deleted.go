@@ -163,10 +163,10 @@ func (v claimedVolumes) has(c Copy) bool {
 	return found && c.IsOf(sameVolume)
 }
 
-// lastBackupOf returns the newest backup of an origin that has data. A damaged one is the last resort. It returns
-// none if an administrator has bound the volume to another claim.
+// lastBackupOf returns the newest backup of an origin that has data. One that is damaged or not consistent is the last
+// resort. It returns none if an administrator has bound the volume to another claim.
 func (f Facts) lastBackupOf(list []Copy, origin string) Copy {
-	for _, state := range []State{Usable, Damaged} {
+	for _, state := range []State{Usable, Damaged, NotConsistent} {
 		last, found := first(list, func(c Copy) bool { return c.Kind == Backup && c.State == state && c.Origin == origin && c.Bytes > 0 })
 		if !found {
 			continue

@@ -41,7 +41,7 @@ func (f Former) Details() string {
 	case f.Kind == Directory:
 		parts = append(parts, "kelp volume list "+f.Claim+" shows whether that directory still exists")
 	}
-	if f.State == Unconfirmed || f.State == Damaged {
+	if f.State == Unconfirmed || f.State == Damaged || f.State == NotConsistent {
 		parts = append(parts, f.Caveat())
 	}
 	isElsewhere := f.Kind == Backup || f.home() != f.Node

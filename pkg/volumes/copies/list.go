@@ -59,6 +59,8 @@ func (f Facts) backups() (list []Copy) {
 		switch {
 		case f.GoneServers[c.Node]:
 			c.State = Gone
+		case b.FreezeFailed():
+			c.State = NotConsistent
 		case r.Problem != "":
 			c.State = Damaged
 		}

@@ -83,9 +83,11 @@ func withRemaining(err error, all []Copy) error {
 	}
 	var offers []string
 	seen := map[Kind]bool{}
+	offersBackup := errors.As(err, new(NotConsistentError))
 	for _, c := range all {
 		exists := c.State != Gone && c.State != Unreachable && c.State != InUse
-		if exists && !seen[c.Kind] {
+		isOffered := offersBackup && c.State == NotConsistent
+		if exists && !isOffered && !seen[c.Kind] {
 			seen[c.Kind] = true
 			offers = append(offers, c.Offer())
 		}

@@ -23,6 +23,9 @@ const (
 //	Trash             the last entry of the trash       an error
 //	Trash   Entry     that entry or standby copy        an error
 //
+// Only the fourth row takes a backup that is not consistent, and not with RollsBack. If another row finds nothing
+// else, it returns a NotConsistentError.
+//
 // A preference changes them:
 //
 //	Prefer        in the rows of  takes
@@ -49,6 +52,8 @@ type Rule struct {
 	Entry string
 	// OrNewest takes the newest copy if the wanted one does not exist or is damaged.
 	OrNewest bool
+	// RollsBack is set if Snapshot is that of a restored cluster, so that no person has chosen it for this volume.
+	RollsBack bool
 
 	// Into is the PersistentVolume that gets the data, or "" if it can have any name. A directory can
 	// only become the volume whose name it has.

@@ -44,6 +44,9 @@ func (r Rule) wantedBackup(all []Copy) (Copy, error) {
 			return c, nil
 		}
 	}
+	if c, found := first(backups, isIn(Backup, NotConsistent)); found {
+		return r.takeNotConsistent(c)
+	}
 	at := backups[0].Backup.Repository.Location
 	if backups[0].State == Gone {
 		return Copy{}, fmt.Errorf("%w in %s on server %s, which %w", errUnreachableBackup, at.Path, at.Server, job.ErrGone)
@@ -84,16 +87,23 @@ func InSnapshot(backups []Copy, snapshot string) ([]Copy, error) {
 	return found, nil
 }
 
-// checkOneVolume returns an error that offers the newest backup of each volume, if there are several.
+// checkOneVolume returns an error that offers the newest backup of each volume, if there are several. It prefers
+// consistent backups.
 func checkOneVolume(backups []Copy) error {
 	var choices []string
 	seen := map[string]bool{}
-	for _, c := range backups {
-		if !seen[c.Origin] {
-			seen[c.Origin] = true
-			choices = append(choices, fmt.Sprintf("--snapshot %s: %s of volume %s, backed up at %s",
-				c.Backup.Set, printable.Size(c.Bytes), c.Volume, c.Time.UTC().Format(time.RFC3339)))
+	consistent := filter(backups, func(c Copy) bool { return c.State != NotConsistent })
+	for _, c := range slices.Concat(consistent, backups) {
+		if seen[c.Origin] {
+			continue
 		}
+		seen[c.Origin] = true
+		choice := fmt.Sprintf("--snapshot %s: %s of volume %s, backed up at %s",
+			c.Backup.Set, printable.Size(c.Bytes), c.Volume, c.Time.UTC().Format(time.RFC3339))
+		if c.State == NotConsistent {
+			choice += ", not consistent"
+		}
+		choices = append(choices, choice)
 	}
 	if len(choices) == 1 {
 		return nil

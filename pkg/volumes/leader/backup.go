@@ -111,7 +111,7 @@ func (b *backupRun) plan(ctx context.Context) (map[string][]volumes.Volume, erro
 		}
 		b.total++
 		if earlier, found := done[v.PV.Name]; found {
-			b.set.Volumes, b.set.Bytes = b.set.Volumes+1, b.set.Bytes+earlier.Bytes
+			b.set.Add(v, earlier)
 		} else {
 			byNode[v.Node()] = append(byNode[v.Node()], v)
 		}
@@ -180,7 +180,7 @@ func (b *backupRun) add(ctx context.Context, v volumes.Volume, result outcome) {
 		onDisk := errors.As(result.err, new(storageError)) && !b.request.To.InBucket()
 		b.diskFailed = b.diskFailed || onDisk
 	} else {
-		b.set.Volumes, b.set.Bytes = b.set.Volumes+1, b.set.Bytes+result.backup.Bytes
+		b.set.Add(v, result.backup)
 	}
 }
 

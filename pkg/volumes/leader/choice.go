@@ -33,7 +33,8 @@ func (m *mover) chooseCopy(ctx context.Context) error {
 	if needsBackups && unread != nil {
 		return unread
 	}
-	if err != nil && m.Repository != "" {
+	needsName := errors.As(err, new(copies.NotConsistentError))
+	if err != nil && m.Repository != "" && !needsName {
 		return nil // the restore reports what is wrong with that backup
 	}
 	if err != nil {
@@ -99,6 +100,7 @@ func (m *mover) rule() copies.Rule {
 		r.Wants = copies.Backup
 		r.Of.Origin = cmp.Or(m.Origin, r.Of.Origin)
 		r.Snapshot = m.Backup.Set
+		r.RollsBack = true
 	case m.BackupsOnly:
 		r.Wants = copies.Backup
 	}

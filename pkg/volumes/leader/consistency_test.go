@@ -101,15 +101,18 @@ func TestBackupWithoutFreezeIsKeptAndCalledNotConsistent(t *testing.T) {
 			dir, control := w.provision("data", "agent", "old"), addCgroup(t, w.machines["agent"])
 			must(t, w.api.Tracker().Add(runningPod("db", "agent", annotations, "data")), os.WriteFile(filepath.Dir(control)+"/cgroup.events", []byte("frozen 0"), 0o600))
 			w.changeAfterFirstPass(dir)
-			w.backUp("busy", 1)
+			set := w.backUp("busy", 1)
 			expectContent(t, control, "0")
+			request := planning.RestoreRequest{Claim: "shop/data"}
 			if annotations[hook.FreezeAnnotation] == "" {
 				w.expectProblems("warning volume-backup-failed")
+				expectError(t, w.Restore(t.Context(), request, nil).Err, "only by name: kelp volume restore shop/data --snapshot busy")
+				request.Snapshot = "busy"
 			} else {
 				w.expectProblems()
 			}
 			caveats, err := w.Caveats(t.Context(), "busy")
-			r := w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data"}, nil)
+			r := w.Restore(t.Context(), request, nil)
 			must(t, err, r.Err)
 			w.expect("data", "agent", "old")
 			for _, text := range []string{strings.Join(caveats, ""), r.Note} {
@@ -119,6 +122,9 @@ func TestBackupWithoutFreezeIsKeptAndCalledNotConsistent(t *testing.T) {
 			}
 			if r.Backup.FreezeFailed() != (annotations[hook.FreezeAnnotation] == "") {
 				t.Errorf("only a pod that has not opted out needs attention: %+v", r.Backup)
+			}
+			if (len(set.NotConsistent) > 0) != r.Backup.FreezeFailed() {
+				t.Errorf("the set calls %v not consistent", set.NotConsistent)
 			}
 		})
 	}

@@ -128,12 +128,23 @@ func (r recovery) pick(all []copies.Copy, v copies.Identity) (_ copies.Choice, r
 			saved.Before = r.Saved
 			saved.Among = r.Listed
 		}
-		if choice, err := copies.Choose(all, saved); err == nil {
+		if choice, err := orRefused(copies.Choose(all, saved)); err == nil {
 			return choice, true
 		}
 	}
-	choice, err := copies.Choose(all, newest)
+	choice, err := orRefused(copies.Choose(all, newest))
 	return choice, r.RollBack && r.drill && err == nil
+}
+
+// orRefused turns the refusal of a backup that is not consistent into the choice of that backup. Its transfer chooses
+// again, and fails with the command that names the backup. Without a transfer, nothing would tell the user.
+func orRefused(choice copies.Choice, err error) (copies.Choice, error) {
+	var refusal copies.NotConsistentError
+	if !errors.As(err, &refusal) {
+		return choice, err
+	}
+	choice.Taken = refusal.Backup
+	return choice, nil
 }
 
 func (r recovery) submitOne(ctx context.Context, v volumes.Volume, all []copies.Copy) error {

@@ -39,7 +39,7 @@ func (r recovery) submitUnbound(ctx context.Context, found volumes.Found, claims
 		if r.takesOnlyBackups() {
 			rule.Wants = copies.Backup
 		}
-		choice, err := found.ChooseAmong(name, r.earlier(found.Of(name)), rule)
+		choice, err := orRefused(found.ChooseAmong(name, r.earlier(found.Of(name)), rule))
 		switch {
 		case choice.Taken.Kind == "" && !r.mayStillFind(choice):
 			continue // No node and no backup knows of a volume.

@@ -85,7 +85,7 @@ func (a application) snapshot() (string, error) {
 }
 
 // newestSet passes over a set that a backup follows. The last backup of a deleted claim would otherwise keep
-// it in front after the clock was set back.
+// it in front after the clock was set back. It also passes over a set without any consistent backup.
 func (a application) newestSet() string {
 	newest := map[string]volumes.Backup{} // by origin
 	followed := map[string]bool{}
@@ -97,7 +97,7 @@ func (a application) newestSet() string {
 			followed[c.Backup.Set] = true
 		}
 	}
-	i := slices.IndexFunc(a.backups, func(c copies.Copy) bool { return !followed[c.Backup.Set] })
+	i := slices.IndexFunc(a.backups, func(c copies.Copy) bool { return !followed[c.Backup.Set] && c.State != copies.NotConsistent })
 	return a.backups[max(i, 0)].Backup.Set
 }
 
@@ -109,11 +109,11 @@ func (a application) choose() (snapshot string, claims []string, err error) {
 	}
 	const fewer = "to leave a claim as it is, name only the other claims: kelp volume restore CLAIM CLAIM... --snapshot NAME"
 	if err := a.checkComplete(snapshot); err != nil {
-		advice := fewer
-		if i := slices.IndexFunc(a.backups, func(c copies.Copy) bool { return a.checkComplete(c.Backup.Set) == nil }); i >= 0 {
-			advice = "--snapshot " + a.backups[i].Backup.Set + " is the newest complete snapshot; " + fewer
-		}
-		return "", nil, hint.New(fmt.Sprintf("snapshot %s is incomplete: %v", snapshot, err), advice)
+		return "", nil, hint.New(fmt.Sprintf("snapshot %s is incomplete: %v", snapshot, err), a.withNewestComplete(fewer))
+	}
+	if doubtful := a.notConsistentIn(snapshot); len(doubtful) > 0 && a.Snapshot == "" {
+		text := fmt.Sprintf("snapshot %s is not consistent for %s, so a restore takes it only by name", snapshot, strings.Join(doubtful, ", "))
+		return "", nil, hint.New(text, a.withNewestComplete("to restore it although its files may not fit together: --snapshot "+snapshot))
 	}
 	claims = a.claimsIn(snapshot)
 	for _, claim := range claims {
@@ -125,6 +125,27 @@ func (a application) choose() (snapshot string, claims []string, err error) {
 		return "", nil, fmt.Errorf("all its claims in snapshot %s have the annotation %s", snapshot, volumes.ExcludeAnnotation)
 	}
 	return snapshot, claims, nil
+}
+
+// withNewestComplete puts the newest snapshot with consistent backups of all claims before other advice.
+func (a application) withNewestComplete(advice string) string {
+	for _, c := range a.backups {
+		if a.checkComplete(c.Backup.Set) == nil && len(a.notConsistentIn(c.Backup.Set)) == 0 {
+			return "--snapshot " + c.Backup.Set + " is the newest complete snapshot; " + advice
+		}
+	}
+	return advice
+}
+
+// notConsistentIn returns the claims of claimsIn whose freeze has failed.
+func (a application) notConsistentIn(snapshot string) (claims []string) {
+	for _, c := range a.backups {
+		if c.Backup.Set == snapshot && c.State == copies.NotConsistent && !a.leavesOut(c.Claim) {
+			claims = append(claims, c.Claim)
+		}
+	}
+	slices.Sort(claims)
+	return slices.Compact(claims)
 }
 
 // claimsIn returns the claims that a restore of a snapshot fills, sorted. They include deleted ones.

@@ -82,6 +82,8 @@ func (b Stored) Descent() descent.Copy {
 		Shrunk:   b.Shrunk,
 		Damaged:  b.Repository.Problem != "",
 		Released: b.Released,
+
+		NotConsistent: b.FreezeFailed(),
 	}
 }
 
@@ -95,9 +97,10 @@ func setMarks(backups []Stored) {
 		own := b.Descent()
 		own.Damaged = false // damage has its own report
 		stays := !descent.MayDelete(own, later...)
-		hasDescendant := slices.ContainsFunc(later, func(other descent.Copy) bool { return descent.IsNewer(other, own) })
+		newest := slices.IndexFunc(later, func(other descent.Copy) bool { return descent.IsNewer(other, own) })
+		hasDescendant := newest >= 0
 		isHead := !hasHead && !b.held
-		backups[i].BeforeLoss = stays && hasDescendant
+		backups[i].BeforeLoss = stays && hasDescendant && later[newest].Shrunk && later[newest].LostMostOf(own)
 		backups[i].Diverged = stays && !hasDescendant && !isHead && !b.DivergenceEnded
 		hasHead = hasHead || isHead
 		later = append(later, own)
@@ -115,17 +118,23 @@ func LastFull(backups []Stored) (Stored, bool) {
 	return Stored{}, false
 }
 
-// LostBy returns the newest backup of a volume that must stay because a new backup lacks most of its data.
-func LostBy(next Backup, backups []Stored) (Stored, bool) {
+// LostBy returns the newest backup of a volume that must stay because a new backup lacks most of its data. It
+// prefers a consistent backup.
+func LostBy(next Backup, backups []Stored) (lost Stored, found bool) {
 	newest := Stored{Backup: next, sequence: math.MaxInt}.Descent()
 	var later []descent.Copy
 	for _, b := range backups {
 		own := b.Descent()
 		if descent.IsNewer(newest, own) && newest.LostMostOf(own) && !descent.MayDelete(own, later...) {
-			return b, true
+			if !b.FreezeFailed() {
+				return b, true
+			}
+			if !found {
+				lost, found = b, true
+			}
 		}
 		own.Damaged = false
 		later = append(later, own)
 	}
-	return Stored{}, false
+	return lost, found
 }

@@ -68,7 +68,7 @@ var whyTexts = map[Why]string{
 	WhySuperseded:    "a later copy has its data",
 	WhyReleased:      "its data was let go",
 	WhyInSnapshot:    "it stays as long as its snapshot",
-	WhyNewest:        "no later intact backup has its data",
+	WhyNewest:        "no later intact and consistent backup has its data",
 	WhyLastFull:      "the volume has lost most of its data since",
 	WhyInTransfer:    "a restore or move may need it",
 }

@@ -41,6 +41,9 @@ func listed(c copies.Copy) Copy {
 		Backup: c.Backup.Backup, Kind: c.Kind, State: c.State, Claim: c.Claim, Volume: c.Volume, Origin: c.Origin, Problem: r.Problem,
 		Node: c.Node, Path: c.Path, Entry: c.Entry.ID, Reason: c.Entry.Reason, Warning: c.Caveat(),
 	}
+	if c.State == copies.NotConsistent { // the backup has that caveat, with its cause
+		l.Warning = c.Damage()
+	}
 	l.Time = c.Time
 	l.Bytes = c.Bytes
 	if c.Kind == copies.Backup {

@@ -21,7 +21,7 @@ func supersedes(later, c Copy) bool {
 	switch {
 	case !IsNewer(later, c):
 		return false
-	case later.Damaged && !c.Damaged:
+	case later.Damaged && !c.Damaged, later.NotConsistent && !c.NotConsistent:
 		return false
 	case c.Kind != Backup:
 		return true

@@ -27,6 +27,8 @@ type Copy struct {
 	Bytes   int64
 	Shrunk  bool
 	Damaged bool
+	// NotConsistent is set for a backup whose freeze has failed.
+	NotConsistent bool
 	// Released is set if a person has let the copy go.
 	Released bool
 }
