@@ -80,7 +80,7 @@ func tearBackup(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	const write = "while :; do echo line >>" + formatstest.TornFile + "; sleep 0.02; done"
 	s.MustShell(t, "cd "+volumePattern(formatstest.TornClaim)+"; systemd-run --quiet --same-dir --unit=writer sh -c '"+write+"'")
-	t.Log(s.MustShell(t, "kelp snapshot save --volumes 2>&1; systemctl stop writer"))
+	t.Log(s.MustShell(t, "kelp snapshot save --volumes 2>&1 || true; systemctl stop writer"))
 	s.AwaitOutput(t, "kelp volume list "+formatstest.TornClaim+" -o json | grep -c notConsistent", "1")
 }
 

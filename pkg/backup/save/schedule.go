@@ -76,7 +76,7 @@ func (s *Scheduler) firstDue(schedule cron.Schedule) time.Time {
 	list, _ := s.source().Dir.List() // saving a snapshot reports the error
 	for _, e := range list {
 		if e.Reason == store.Scheduled && e.Created.Before(now) {
-			last, incomplete = e.Created, e.LacksVolumes()
+			last, incomplete = e.Created, e.NeedsRetry()
 		}
 	}
 	if !last.IsZero() && schedule.Next(last).Before(now) {
@@ -123,7 +123,7 @@ func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
 		log.G(ctx).WithField("path", e.Location).WithField("count", len(e.Missing)).WithField("reason", e.Missing[0]).Warn("snapshot is incomplete")
 		c.recordEvent(ctx, true, "SnapshotIncomplete", errIncomplete(e).Error())
 	}
-	if e.LacksVolumes() {
+	if e.NeedsRetry() {
 		return errLacksVolumes
 	}
 	c.recordEvent(ctx, false, "SnapshotSaved", fmt.Sprintf("saved snapshot %s at revision %d", e.Name, e.Revision))

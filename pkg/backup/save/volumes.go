@@ -41,7 +41,10 @@ func saveVolumes(ctx context.Context, from Source, r Request) (_ *snapshotfile.V
 	for _, l := range set.Lacking {
 		missing = append(missing, fmt.Sprintf("the volume of %s on node %s: %s", l.Claim, l.Node, l.Reason))
 	}
-	return &snapshotfile.Volumes{Name: set.Name, Count: set.Volumes, Lacking: len(set.Lacking), Bytes: set.Bytes}, missing
+	for _, l := range set.NotConsistent {
+		missing = append(missing, fmt.Sprintf("a consistent backup of %s on node %s: %s", l.Claim, l.Node, l.Reason))
+	}
+	return &snapshotfile.Volumes{Name: set.Name, Count: set.Volumes, Lacking: len(set.Lacking), NotConsistent: len(set.NotConsistent), Bytes: set.Bytes}, missing
 }
 
 // volumesSoFar returns the volumes that a snapshot has although it could not wait for all.

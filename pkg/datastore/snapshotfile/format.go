@@ -60,8 +60,15 @@ type Metadata struct {
 	VolumesFailed bool `json:"volumesFailed,omitempty"`
 }
 
-// LacksVolumes reports whether the snapshot has fewer volumes than it was to have.
+// LacksVolumes reports whether the snapshot has fewer consistent backups of volumes than it was to have.
 func (m Metadata) LacksVolumes() bool {
+	hasFailedFreeze := m.Volumes != nil && m.Volumes.NotConsistent > 0
+	return hasFailedFreeze || m.NeedsRetry()
+}
+
+// NeedsRetry reports whether the snapshot lacks volumes that another attempt can add. A failed freeze does not count:
+// it would probably fail again, and each attempt stops the pods.
+func (m Metadata) NeedsRetry() bool {
 	if m.Volumes == nil {
 		return m.VolumesFailed
 	}
@@ -70,6 +77,9 @@ func (m Metadata) LacksVolumes() bool {
 
 // Volumes describes the backups of volumes that belong to a snapshot. Their data is not in the file.
 type Volumes struct {
+	// NotConsistent is how many backups in Count are not consistent, because their freeze has failed.
+	NotConsistent int `json:"notConsistent,omitempty"`
+
 	Name    string `json:"name"` // of their record in the cluster state
 	Count   int    `json:"count"`
 	Lacking int    `json:"lacking"` // how many more could not be backed up
