@@ -100,6 +100,7 @@ type controller struct {
 	forMoves func() (repository.Location, error)
 
 	locks        locks
+	turns        freezeTurns
 	staging      chan struct{} // limits the restores
 	changed      wakeup.Signal // an operation or a check has ended
 	pairsChanged wakeup.Signal // an operation has ended, or the annotation of a claim has changed

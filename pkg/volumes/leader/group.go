@@ -58,7 +58,7 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 	if err != nil {
 		return left[:1], fmt.Errorf("list pods: %w", err)
 	}
-	members, plans, err := groupOf(left, pods.Items)
+	members, plans, err := b.groupToFreeze(ctx, left, pods.Items)
 	if err != nil {
 		return members, err
 	}
@@ -84,11 +84,17 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		return members, err
 	}
 	defer release()
+	endTurn, err := b.turns.take(ctx, plans, b.Repositories.List)
+	if err != nil {
+		return members, err
+	}
+	defer endTurn()
 	if err := fitHooks(plans, b.hooks.left(first.Claim.Namespace)); err != nil {
 		return members, err
 	}
 	j, repositories := job.Job{Kind: job.Backup, Set: b.request.Name}, []repository.Record{}
 	var earlier [][]repository.Stored
+	var past []freezePast
 	for _, v := range todo {
 		if err := b.checkAtRest(ctx, v); err != nil {
 			return members, err
@@ -104,20 +110,28 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		if err != nil {
 			return members, err
 		}
-		backups := repository.BackupsOf(all, func(repository.Record) bool { return true })
-		earlier = append(earlier, backups)
+		repositories = append(repositories, r)
+		earlier = append(earlier, repository.BackupsOf(all, func(repository.Record) bool { return true }))
+		past = append(past, freezePastOf(v, all, time.Now()))
+	}
+	if err := b.limitFreeze(ctx, plans, past, repositories); err != nil {
+		return members, err
+	}
+	for i, v := range todo {
+		r := repositories[i]
 		at, err := b.grant(ctx, r, repository.Grant{Machine: v.Node(), Access: repository.AccessAppend, Pods: plans})
 		if err != nil {
 			return members, err
 		}
 		at.Directory, at.Path = v.Directory(), v.Path()
-		at.History = historyOf(v, r, backups)
-		j.Targets, repositories = append(j.Targets, at), append(repositories, r)
+		at.History = historyOf(v, r, earlier[i])
+		j.Targets = append(j.Targets, at)
 	}
 	started := time.Now()
 	stopClock := b.hooks.start(first.Claim.Namespace, hookTime(plans))
 	answer, jobErr := b.Jobs.Run(ctx, first.Node(), j, func(r job.Report) { b.showProgress(ctx, first, r) })
 	stopClock()
+	b.turns.end(plans, answer, jobErr, b.Jobs.Patience)
 	for i, v := range todo {
 		repositories[i].Shape = v.Shape()
 		result, copyErr := copyAt(answer, i, jobErr)

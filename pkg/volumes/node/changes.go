@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/hook"
@@ -44,10 +45,13 @@ func (t *task) copyAndCatchUp(ctx context.Context, sources []source, pods []hook
 	if err = t.catchUp(ctx, sources, pods, started); err == nil || ctx.Err() != nil {
 		return true, context.Cause(ctx)
 	}
+	optedOut := errors.Is(err, errOptedOut)
 	for _, s := range sources {
 		if path, found := changed[s.path]; found {
 			s.result.Backup.NotConsistent = fmt.Sprintf("%s changed while it was read, and %v", quotePath(path), err)
-			s.result.Backup.OptedOut = errors.Is(err, errOptedOut)
+			s.result.Backup.OptedOut = optedOut
+		} else if !optedOut { // a restore must not combine it with an older backup of the volume that has changed
+			s.result.Backup.NotConsistent = fmt.Sprintf("another volume of its pods changed while it was read, and %v", err)
 		}
 	}
 	return false, nil
@@ -81,6 +85,8 @@ func pauseOf(pods []hook.Plan) (limit time.Duration, err error) {
 		switch {
 		case p.NoFreeze:
 			return 0, fmt.Errorf("pod %s %w", p.Name, errOptedOut)
+		case len(p.Peers) > 0:
+			return 0, fmt.Errorf("the replicas %s both use the volume, and kelp never freezes them together: give each its own claim, or exclude the claim", strings.Join(p.Peers, " and "))
 		case p.Pause == 0:
 			return 0, errors.New("the version of kelp on the servers freezes no pod by default: upgrade them")
 		}

@@ -30,8 +30,8 @@ func TestAnnotationsOfPods(t *testing.T) {
 	}{
 		{given: annotations{"backup.kelp.io/freeze": "false"}, want: hook.Plan{NoFreeze: true}},
 		{want: hook.Plan{Pause: 3 * time.Second}},
-		{given: annotations{"backup.kelp.io/freeze-timeout": "1m"}, want: hook.Plan{Pause: time.Minute}},
-		{given: annotations{"backup.kelp.io/freeze": "true", "backup.kelp.io/freeze-timeout": "2m"}, want: hook.Plan{Freeze: 2 * time.Minute}},
+		{given: annotations{"backup.kelp.io/freeze-timeout": "1m"}, want: hook.Plan{Pause: time.Minute, HasTimeout: true}},
+		{given: annotations{"backup.kelp.io/freeze": "true", "backup.kelp.io/freeze-timeout": "2m"}, want: hook.Plan{Freeze: 2 * time.Minute, HasTimeout: true}},
 		{given: annotations{"backup.kelp.io/pre-command": "[ -e a ] && sync"}, want: hook.Plan{Pause: 3 * time.Second, Pre: pre("main-id", 30*time.Second, false, "sh", "-c", "[ -e a ] && sync")}},
 		{given: annotations{"hook.backup.velero.io/command": "/bin/my sync"}, want: hook.Plan{Pause: 3 * time.Second, Pre: pre("main-id", 30*time.Second, false, "/bin/my sync")}},
 		{

@@ -31,6 +31,17 @@ func (m Machine) stillRunning(pods []hook.Plan) []hook.Plan {
 	})
 }
 
+// errTooLong says why a freeze has ended at its limit, and how to raise that.
+func errTooLong(pods []hook.Plan, limit time.Duration) error {
+	for _, p := range pods {
+		if p.LimitedBy != "" && max(p.Freeze, p.Pause) == limit {
+			return fmt.Errorf("the copy of the frozen pod took longer than the %s that the probes of pod %s tolerate: raise their failureThreshold, and its annotation %s",
+				limit, p.LimitedBy, hook.FreezeTimeoutAnnotation)
+		}
+	}
+	return fmt.Errorf("the copy of the frozen pod took longer than %s: raise its annotation %s", limit, hook.FreezeTimeoutAnnotation)
+}
+
 // whileFrozen calls do while the processes of pods are stopped, for at most limit.
 func (m Machine) whileFrozen(ctx context.Context, pods []hook.Plan, limit time.Duration, do func(context.Context) error) error {
 	f := m.freezer()
@@ -51,8 +62,7 @@ func (m Machine) whileFrozen(ctx context.Context, pods []hook.Plan, limit time.D
 	defer stopGuard()
 	release := func() { _ = f.Release(backup, held...) } // the guard tries again
 	defer release()
-	tooLong := fmt.Errorf("the copy of the frozen pod took longer than %s: raise its annotation %s", limit, hook.FreezeTimeoutAnnotation)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, tooLong)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTooLong(pods, limit))
 	defer cancel()
 	// The pods do not wait for a system call that hangs, or for the end of restic.
 	defer context.AfterFunc(ctx, release)()

@@ -21,9 +21,6 @@ import (
 const (
 	// reportInterval is how long a request waits for the end of a job.
 	reportInterval = 2 * time.Second
-	// abandonAfter is how long a job continues without a request. Then the leader is gone, and the
-	// next one starts the step again.
-	abandonAfter = time.Minute
 	// staticInterval is the time between looks at static volumes that were empty.
 	staticInterval = 10 * time.Second
 	// divergedInterval is the time between looks for diverged copies in the trash.
@@ -105,7 +102,7 @@ func (w *Worker) add(r *running, cancel context.CancelFunc) (earlier []*running,
 		}
 	}
 	r.cancel, w.jobs[r.id] = cancel, r
-	r.abandoned = time.AfterFunc(abandonAfter, func() {
+	r.abandoned = time.AfterFunc(job.AbandonAfter, func() {
 		cancel()
 		<-r.done
 		w.mu.Lock()
@@ -174,7 +171,7 @@ func (w *Worker) follow(ctx context.Context, id string, cancel bool) job.Report 
 	if r == nil {
 		return job.Report{Lost: true}
 	}
-	r.abandoned.Reset(abandonAfter)
+	r.abandoned.Reset(job.AbandonAfter)
 	if cancel {
 		r.cancel()
 	}

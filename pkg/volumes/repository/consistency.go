@@ -1,5 +1,7 @@
 package repository
 
+import "strings"
+
 // Consistency is whether the files of a backup are from one moment.
 type Consistency struct {
 	// Checked is set if the node has looked for changes. Those of format 3 do not.
@@ -12,6 +14,9 @@ type Consistency struct {
 
 // FreezeFailed reports whether the backup is not consistent although no pod has chosen that.
 func (c Consistency) FreezeFailed() bool { return c.NotConsistent != "" && !c.OptedOut }
+
+// HasFrozen reports whether pods may have been frozen for the backup.
+func (b Backup) HasFrozen() bool { return b.FreezeFailed() || strings.HasSuffix(b.Method, "freeze") }
 
 // Caveat returns why the files of the backup may not fit together, or "".
 func (b Backup) Caveat() string {

@@ -101,6 +101,8 @@ type Record struct {
 	Checks    Checks `json:"checks,omitzero"`
 	// Lost is set if it was on the disk of an earlier machine with the name of its server.
 	Lost bool `json:"lost,omitempty"`
+	// LongFreeze is when a backup of the volume, in any repository, was last allowed to freeze its pods for longer.
+	LongFreeze time.Time `json:"longFreeze,omitzero"`
 }
 
 // Origin returns the first name of the volume, which stays the same when it is restored or gets another claim.

@@ -30,6 +30,8 @@ const (
 	DefaultFreezeTimeout = 30 * time.Second
 	// DefaultPause limits the freeze of a pod that has not asked for one.
 	DefaultPause = 3 * time.Second
+	// LongPause replaces DefaultPause once a day for a volume without a recent consistent backup.
+	LongPause = 30 * time.Second
 	// MaxTimeout limits one hook or freeze. namespaceHookTime limits the sum of the hooks.
 	MaxTimeout = time.Hour
 )
@@ -45,6 +47,15 @@ type Plan struct {
 	// Pause is how long another pod may be frozen if files change, unless it opts out with NoFreeze.
 	Pause    time.Duration `json:"pause,omitempty"`
 	NoFreeze bool          `json:"noFreeze,omitempty"`
+	// HasTimeout is set if the pod has FreezeTimeoutAnnotation.
+	HasTimeout bool   `json:"-"`
+	Probes     Probes `json:"-"`
+	// LimitedBy is the pod whose probes have shortened Freeze or Pause, or "".
+	LimitedBy string `json:"limitedBy,omitempty"`
+	// ReplicaOf identifies the StatefulSet and the operator of the pod, if it has them.
+	ReplicaOf []string `json:"replicaOf,omitempty"`
+	// Peers are replicas that a freeze of the pod would stop together. Freeze and Pause are then 0.
+	Peers []string `json:"peers,omitempty"`
 }
 
 // Hook is a command in a container.
@@ -90,6 +101,8 @@ func PlanOfStarting(pod *corev1.Pod) Plan {
 
 // readFreeze sets when the pod is frozen. Always applies to one without the annotation.
 func (p *Plan) readFreeze(pod *corev1.Pod, always bool) error {
+	p.Probes = ProbesOf(pod, time.Now())
+	p.HasTimeout = pod.Annotations[FreezeTimeoutAnnotation] != ""
 	text := pod.Annotations[FreezeAnnotation]
 	always, err := strconv.ParseBool(cmp.Or(text, strconv.FormatBool(always)))
 	switch {
