@@ -32,7 +32,10 @@ type Snapshots struct {
 	// Name prefix of scheduled snapshots.
 	Name string `yaml:"name" flag:"snapshot-name" alias:"etcd-snapshot-name" scope:"cluster" change:"live"`
 
-	// Directory for snapshots (default: server/snapshots in the data directory).
+	// Directory for snapshots that all servers mount, as prepared by kelp snapshot setup.
+	SharedDir string `yaml:"sharedDir" flag:"snapshot-shared-dir" scope:"cluster" change:"live"`
+
+	// Directory for snapshots on this server (default: sharedDir, or server/snapshots in dataDir).
 	Dir string `yaml:"dir" flag:"snapshot-dir" alias:"etcd-snapshot-dir" scope:"node" change:"live"`
 
 	// Compress snapshots with zstd.
@@ -41,7 +44,7 @@ type Snapshots struct {
 	// Take scheduled snapshots on every server, not only on the leader.
 	EveryServer bool `yaml:"everyServer" flag:"snapshot-every-server" scope:"cluster" change:"restart"`
 
-	// Add the data of all local-path volumes to scheduled snapshots. Requires restic on all nodes.
+	// Add the data of all local-path volumes to snapshots.
 	Volumes bool `yaml:"volumes" flag:"snapshot-volumes" scope:"cluster" change:"live"`
 }
 

@@ -37,6 +37,9 @@ func (k *checker) snapshots() {
 	if s.Dir != "" && !filepath.IsAbs(s.Dir) {
 		k.addf("snapshots.dir", "%q is not an absolute path", s.Dir)
 	}
+	if s.SharedDir != "" && !filepath.IsAbs(s.SharedDir) {
+		k.addf("snapshots.sharedDir", "%q is not an absolute path", s.SharedDir)
+	}
 }
 
 // Enabled reports whether snapshots are uploaded. The name of the bucket can be in the Secret, as in
