@@ -32,7 +32,7 @@ type Snapshots struct {
 	// Name prefix of scheduled snapshots.
 	Name string `yaml:"name" flag:"snapshot-name" alias:"etcd-snapshot-name" scope:"cluster" change:"live"`
 
-	// Directory for snapshots that all servers mount, as prepared by kelp snapshot setup.
+	// Directory for backups that all servers mount. A bucket and snapshots.dir take precedence.
 	SharedDir string `yaml:"sharedDir" flag:"snapshot-shared-dir" scope:"cluster" change:"live"`
 
 	// Directory for snapshots on this server (default: sharedDir, or server/snapshots in dataDir).

@@ -9,9 +9,27 @@ import (
 	"time"
 )
 
-// SnapshotDir returns the directory of snapshots.
+// SnapshotDir returns the configured directory of snapshots. That of the cluster may not be mounted.
 func (c Config) SnapshotDir() string {
-	if c.Snapshots.Dir != "" {
+	if shared := c.Snapshots.Shared(c.S3); shared != "" {
+		return shared
+	}
+	return c.OwnSnapshotDir()
+}
+
+// Shared returns the directory of the cluster if a server saves its backups there, and otherwise "". A bucket
+// takes precedence over it, and so does another directory of the server.
+func (s Snapshots) Shared(s3 S3) string {
+	hasOtherDir := s.Dir != "" && filepath.Clean(s.Dir) != filepath.Clean(s.SharedDir)
+	if s.SharedDir == "" || s3.Enabled() || hasOtherDir {
+		return ""
+	}
+	return filepath.Clean(s.SharedDir)
+}
+
+// OwnSnapshotDir returns the directory of snapshots that the server has apart from that of the cluster.
+func (c Config) OwnSnapshotDir() string {
+	if c.Snapshots.Dir != "" && c.Snapshots.Shared(c.S3) == "" {
 		return c.Snapshots.Dir
 	}
 	return c.Paths().Snapshots
