@@ -39,6 +39,7 @@ const (
 	RuntimeUnusable     Code = "runtime-unusable"
 	ServerOutdated      Code = "server-outdated"
 	ShimUnresponsive    Code = "shim-unresponsive"
+	SnapshotDirectory   Code = "snapshot-directory"
 	SnapshotFailed      Code = "snapshot-failed"
 	SnapshotIncomplete  Code = "snapshot-incomplete"
 	SnapshotLost        Code = "snapshot-lost"
@@ -96,6 +97,7 @@ var defaults = map[Code]Problem{
 	RuntimeUnusable:    {Remedy: "install a working version of it, or remove the setting default-runtime and restart kelp"},
 	ServerOutdated:     {Remedy: "it steps back and rejoins by itself; if this finding stays, on that server: systemctl stop kelp"},
 	ShimUnresponsive:   {Remedy: "send SIGKILL to that process; its pods then restart"},
+	SnapshotDirectory:  {Remedy: "check the space and the permissions of the directory; kelp tries again by itself"},
 	SnapshotFailed:     {Remedy: "fix the cause, then run: kelp snapshot save"},
 	SnapshotIncomplete: {Remedy: "fix the cause; kelp tries again by itself"},
 	SnapshotLost:       {Remedy: "check the disk, or the lifecycle rules of the bucket; then run: kelp snapshot verify"},

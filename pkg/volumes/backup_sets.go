@@ -108,8 +108,9 @@ func (c *Cluster) SoFar(ctx context.Context, name, reason string) (Set, error) {
 	return set, nil
 }
 
-// DirectoryOf returns the snapshot directory of a server as a Location.
+// DirectoryOf returns the snapshot directory of a server as a Location. It is never the directory of the cluster,
+// which belongs to no server, like a bucket.
 func DirectoryOf(cfg config.Config) (Location, error) {
-	dir, err := filepath.Abs(cfg.SnapshotDir())
+	dir, err := filepath.Abs(cfg.OwnSnapshotDir())
 	return Location{Server: cfg.Node.Name, Path: dir}, err
 }

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +26,7 @@ const structureInterval = 24 * time.Hour
 // checkStructure compares the bucket with the ledger, and marks the snapshots to upload again. A server
 // checks its own copies, and the first one also those of former servers.
 func (u *Uploader) checkStructure(ctx context.Context, b *Bucket, owner Owner, list []Entry) error {
-	in, err := b.inventory(ctx)
+	in, err := inventoryOf(ctx, b)
 	if err != nil {
 		return err
 	}
@@ -102,7 +101,7 @@ func (u *Uploader) checkData(ctx context.Context, b *Bucket, owner Owner, name s
 // checkObject downloads and authenticates a blob, or a snapshot with a hash.
 func (b *Bucket) checkObject(ctx context.Context, owner Owner, name, sum string) error {
 	if !isSnapshot(name) {
-		return b.checkBlob(ctx, owner.Paths, name)
+		return checkBlob(ctx, b, owner.Paths, name)
 	}
 	body, err := b.get(ctx, name)
 	if err != nil {
@@ -126,12 +125,12 @@ func (b *Bucket) checkObject(ctx context.Context, owner Owner, name, sum string)
 	return checkFile(owner.Paths, file, sum)
 }
 
-func (b *Bucket) checkBlob(ctx context.Context, p config.Paths, name string) error {
+func checkBlob(ctx context.Context, f folder, p config.Paths, name string) error {
 	keys, err := backup.BlobKeys(p)
 	if err != nil {
 		return err
 	}
-	body, err := b.get(ctx, name)
+	body, err := f.get(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -159,23 +158,32 @@ func (owner Owner) VerifyCopies(ctx context.Context, b *Bucket, list []Entry) (v
 			return valid, errors.Join(problems, err)
 		}
 		err = b.checkObject(ctx, owner, e.Name, e.SHA256)
-		if err == nil && e.AwaitsImages {
-			err = errors.New("its imported images are still being uploaded")
+		if err == nil {
+			err = verifyImages(ctx, b, owner.Paths, e, d.Images, blobs)
 		}
-		for blob := range d.Images {
-			name := path.Join(imagesDir, path.Base(blob))
-			if _, done := blobs[name]; !done {
-				blobs[name] = b.checkBlob(ctx, owner.Paths, name)
-			}
-			if err == nil && blobs[name] != nil {
-				err = fmt.Errorf("%s of an imported image: %w", name, blobs[name])
-			}
-		}
-		if err = cmp.Or(err, e.ImagesError()); err != nil {
+		if err != nil {
 			problems = errors.Join(problems, fmt.Errorf("verify %s: %w", e.Uploaded, err))
 			continue
 		}
 		valid = append(valid, e.Uploaded)
 	}
 	return valid, problems
+}
+
+// verifyImages reads the blobs that a snapshot needs. Checked has the results for the blobs that were read before,
+// and is updated.
+func verifyImages(ctx context.Context, f folder, p config.Paths, e Entry, blobs map[string]int64, checked map[string]error) error {
+	if e.AwaitsImages {
+		return errors.New("its imported images are still being uploaded")
+	}
+	for blob := range blobs {
+		name := path.Join(imagesDir, path.Base(blob))
+		if _, done := checked[name]; !done {
+			checked[name] = checkBlob(ctx, f, p, name)
+		}
+		if checked[name] != nil {
+			return fmt.Errorf("%s of an imported image: %w", name, checked[name])
+		}
+	}
+	return e.ImagesError()
 }

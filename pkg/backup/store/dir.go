@@ -57,6 +57,9 @@ type Entry struct {
 	LacksImages []string `json:"lacksImages,omitempty"`
 	// AwaitsImages is set while the copy is in the bucket, and the upload of its images has not ended.
 	AwaitsImages bool `json:"awaitsImages,omitempty"`
+	// Blobs has the size of each file of imported images that the snapshot needs in the directory of the cluster.
+	// It is nil until that is known. The description of a copy in a bucket has the same field.
+	Blobs map[string]int64 `json:"images,omitzero"`
 	// Expired is set if the retention of the bucket has deleted the copy.
 	Expired bool `json:"expired,omitempty"`
 }
@@ -79,6 +82,9 @@ func (e Entry) ImagesError() error {
 	return hint.New(fmt.Sprintf("the copy of snapshot %s lacks the imported image %s", e.Name, firstOf(e.LacksImages)),
 		"if kelp image list shows that servers lack it, import or delete it; then run: kelp snapshot save")
 }
+
+// dir returns the directory that contains the snapshot.
+func (e Entry) dir() Dir { return Dir(filepath.Dir(e.Location)) }
 
 // save writes the description.
 func (e Entry) save() error { return atomicfile.WriteJSON(e.Location+descriptionSuffix, e) }
@@ -125,8 +131,13 @@ func (d Dir) list() ([]Entry, error) {
 			list = append(list, d.entry(f.Name()))
 		}
 	}
+	return inOrder(list), nil
+}
+
+// inOrder sorts snapshots, the oldest first.
+func inOrder(list []Entry) []Entry {
 	slices.SortFunc(list, func(a, b Entry) int { return cmp.Or(a.Created.Compare(b.Created), strings.Compare(a.Name, b.Name)) })
-	return placeFuture(list, time.Now()), nil
+	return placeFuture(list, time.Now())
 }
 
 func isSnapshot(name string) bool {
@@ -194,6 +205,7 @@ func writeDescription(s *snapshotfile.Snapshot, path string, now time.Time, befo
 	e.Pinned, e.Uploaded = e.Pinned || before.Pinned, before.Uploaded
 	e.Expired, e.LacksImages = before.Expired, before.LacksImages
 	e.AwaitsImages = before.AwaitsImages
+	e.Blobs = before.Blobs
 	return e, e.save()
 }
 

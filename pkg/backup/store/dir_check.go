@@ -38,7 +38,7 @@ func (owner Owner) dirRecord() (r dirRecord, file string) {
 // AdoptDir records that the directory is the server's own, as opposed to that of a single command.
 func (owner Owner) AdoptDir() error {
 	r, file := owner.dirRecord()
-	if r.Dir == owner.Dir {
+	if r.Dir == owner.Dir || owner.FallsBack() {
 		return nil
 	}
 	return cmp.Or(atomicfile.MkdirAll(filepath.Dir(file), 0o700), atomicfile.WriteJSON(file, dirRecord{Dir: owner.Dir}))
@@ -47,7 +47,7 @@ func (owner Owner) AdoptDir() error {
 // MarkDir records that the server's own directory has snapshots.
 func (owner Owner) MarkDir() error {
 	r, file := owner.dirRecord()
-	if r.Dir != owner.Dir || r.Marked {
+	if r.Dir != owner.Dir || r.Marked || owner.FallsBack() {
 		return nil
 	}
 	if err := atomicfile.Write(owner.Dir.Path(dirMarker), nil, 0o600); err != nil {
@@ -61,9 +61,12 @@ func (owner Owner) CheckDir() error {
 	if err := disk.Responds(context.Background(), string(owner.Dir)); err != nil {
 		return err
 	}
+	if owner.Shares() {
+		return owner.CheckMounted()
+	}
 	r, _ := owner.dirRecord()
 	marker := owner.Dir.Path(dirMarker)
-	if r.Dir != owner.Dir || !r.Marked || atomicfile.Exists(marker) {
+	if r.Dir != owner.Dir || !r.Marked || owner.FallsBack() || atomicfile.Exists(marker) {
 		return nil
 	}
 	return hint.New(fmt.Sprintf("the snapshot directory %s is missing, or was replaced", owner.Dir),
@@ -106,7 +109,7 @@ func (owner Owner) ReadOldest(list []Entry, now time.Time) error {
 		return nil
 	}
 	err := checkFile(owner.Paths, list[i].Location, list[i].SHA256)
-	e := owner.Dir.entry(list[i].Name) // an upload may have changed it
+	e := list[i].dir().entry(list[i].Name) // an upload may have changed it
 	switch {
 	case e.Problem != "":
 		return nil

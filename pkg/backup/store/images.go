@@ -6,9 +6,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -27,12 +25,8 @@ const imagesDir = "images"
 // Images opens the blobs of imported images in the bucket, with the keys of a server.
 func (b *Bucket) Images(p config.Paths) imagestore.Opener { return openImages(p, b.get) }
 
-// Images is like that of a Bucket, for a directory to which a user has copied its folder.
-func (d Dir) Images(p config.Paths) imagestore.Opener {
-	return openImages(p, func(_ context.Context, name string) (io.ReadCloser, error) {
-		return os.Open(filepath.Join(string(d), name))
-	})
-}
+// Images is like that of a Bucket, for the directory of the cluster or a copy of a bucket's folder.
+func (d Dir) Images(p config.Paths) imagestore.Opener { return openImages(p, d.get) }
 
 func openImages(p config.Paths, get func(context.Context, string) (io.ReadCloser, error)) imagestore.Opener {
 	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
@@ -89,12 +83,21 @@ func (d *decrypted) Read(p []byte) (n int, err error) {
 func (d *decrypted) Close() error { return d.file.Close() }
 
 // LackingImages returns the names of the images of which the bucket lacks a blob.
-func (b *Bucket) LackingImages(ctx context.Context, p config.Paths, images []imported.Image) (names []string, err error) {
+func (b *Bucket) LackingImages(ctx context.Context, p config.Paths, images []imported.Image) ([]string, error) {
+	return lackingImages(ctx, b, p, images)
+}
+
+// LackingImages is like that of a Bucket.
+func (d Dir) LackingImages(ctx context.Context, p config.Paths, images []imported.Image) ([]string, error) {
+	return lackingImages(ctx, d, p, images)
+}
+
+func lackingImages(ctx context.Context, f folder, p config.Paths, images []imported.Image) (names []string, err error) {
 	keys, err := backup.BlobKeys(p)
 	if err != nil {
 		return nil, err
 	}
-	there, err := b.objects(ctx, imagesDir)
+	there, err := f.objects(ctx, imagesDir)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +105,7 @@ func (b *Bucket) LackingImages(ctx context.Context, p config.Paths, images []imp
 		return !slices.ContainsFunc(keys, func(key backup.BlobKey) bool { return there[key.Name(d.Digest)].Size > 0 })
 	}
 	for _, image := range images {
-		blobs, err := b.Images(p).Blobs(ctx, image)
+		blobs, err := openImages(p, f.get).Blobs(ctx, image)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return names, err
 		}

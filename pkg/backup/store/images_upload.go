@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"path"
+	"slices"
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
@@ -22,11 +24,11 @@ type imageUpload struct {
 	stored  imagestore.Opener
 	blobs   map[string][]ocispec.Descriptor // by the name of the image
 	sizes   map[string]int64                // by the name in imagesDir
-	lacking []string                        // images that neither this server nor the bucket has
+	lacking []string                        // images that neither this server nor the folder has
 }
 
 // planImages reads which blobs a snapshot needs.
-func (b *Bucket) planImages(ctx context.Context, p config.Paths, e Entry) (*imageUpload, error) {
+func planImages(ctx context.Context, f folder, p config.Paths, e Entry) (*imageUpload, error) {
 	u := &imageUpload{stored: imagestore.Stored(p), blobs: map[string][]ocispec.Descriptor{}, sizes: map[string]int64{}}
 	if !atomicfile.Exists(p.ImageStore) || !readable(p, e.Metadata) {
 		return u, nil
@@ -42,7 +44,7 @@ func (b *Bucket) planImages(ctx context.Context, p config.Paths, e Entry) (*imag
 	}
 	catalog, err := backup.ImagesOf(s)
 	for _, image := range catalog.Images {
-		blobs, err := u.stored.Or(b.Images(p)).Blobs(ctx, image)
+		blobs, err := u.stored.Or(openImages(p, f.get)).Blobs(ctx, image)
 		if err != nil {
 			u.lacking = append(u.lacking, image.Name)
 		}
@@ -56,13 +58,21 @@ func (b *Bucket) planImages(ctx context.Context, p config.Paths, e Entry) (*imag
 	return u, err
 }
 
-// putImages uploads the blobs that the bucket lacks.
-func (b *Bucket) putImages(ctx context.Context, u *imageUpload, o uploadOptions) error {
+// lackingAfter returns the names of the images that the folder lacks after a result of putImages.
+func (u *imageUpload) lackingAfter(err error) []string {
+	if err != nil {
+		return slices.Sorted(maps.Keys(u.blobs))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(u.lacking)))
+}
+
+// putImages stores the blobs that the folder lacks.
+func putImages(ctx context.Context, f folder, u *imageUpload, o uploadOptions) error {
 	valid := o.validBlobs
 	if len(u.sizes) == 0 {
 		return nil
 	}
-	there, err := b.objects(ctx, imagesDir)
+	there, err := f.objects(ctx, imagesDir)
 	writeOnly := denied(err)
 	if err != nil && !writeOnly {
 		return err
@@ -88,7 +98,7 @@ func (b *Bucket) putImages(ctx context.Context, u *imageUpload, o uploadOptions)
 			if valid[name] {
 				continue
 			}
-			err := b.putBlob(ctx, u, d, sent)
+			err := putBlob(ctx, f, u, d, sent)
 			if errors.Is(err, fs.ErrNotExist) {
 				u.lacking = append(u.lacking, image)
 				break
@@ -102,7 +112,7 @@ func (b *Bucket) putImages(ctx context.Context, u *imageUpload, o uploadOptions)
 	return nil
 }
 
-func (b *Bucket) putBlob(ctx context.Context, u *imageUpload, d ocispec.Descriptor, sent io.Reader) error {
+func putBlob(ctx context.Context, f folder, u *imageUpload, d ocispec.Descriptor, sent io.Reader) error {
 	blob, err := u.stored(ctx, d.Digest)
 	if err != nil {
 		return err
@@ -112,5 +122,5 @@ func (b *Bucket) putBlob(ctx context.Context, u *imageUpload, d ocispec.Descript
 	if err != nil {
 		return err
 	}
-	return b.putCounted(ctx, path.Join(imagesDir, u.key.Name(d.Digest)), encrypted, size, sent)
+	return f.putCounted(ctx, path.Join(imagesDir, u.key.Name(d.Digest)), encrypted, size, sent)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
-// inventory is the content of a bucket's folder.
+// inventory is the content of a folder.
 type inventory struct {
 	files, images, keys map[string]Copy
 	// described has each snapshot of which there is a copy or a description.
@@ -21,14 +21,14 @@ type inventory struct {
 }
 
 // inventory lists the images first. An upload writes its description before them, so none seems unused.
-func (b *Bucket) inventory(ctx context.Context) (in inventory, err error) {
-	if in.images, err = b.objects(ctx, imagesDir); err != nil {
+func inventoryOf(ctx context.Context, f folder) (in inventory, err error) {
+	if in.images, err = f.objects(ctx, imagesDir); err != nil {
 		return in, err
 	}
-	if in.keys, err = b.objects(ctx, backup.KeysDir); err != nil {
+	if in.keys, err = f.objects(ctx, backup.KeysDir); err != nil {
 		return in, err
 	}
-	if in.files, err = b.objects(ctx, ""); err != nil {
+	if in.files, err = f.objects(ctx, ""); err != nil {
 		return in, err
 	}
 	in.described = map[string]description{}
@@ -37,7 +37,7 @@ func (b *Bucket) inventory(ctx context.Context) (in inventory, err error) {
 		if _, done := in.described[name]; done || !isSnapshot(name) {
 			continue
 		}
-		if in.described[name], err = b.description(ctx, name); err != nil {
+		if in.described[name], err = descriptionIn(ctx, f, name); err != nil {
 			return in, err
 		}
 	}
@@ -93,17 +93,17 @@ func (in inventory) unused(o origin, caHash string, now time.Time) (names []stri
 var blobName = regexp.MustCompile(`^[0-9a-f]{32}\.age$`)
 
 // pruneUnused deletes what unused returns.
-func (b *Bucket) pruneUnused(ctx context.Context, o origin, p config.Paths, now time.Time) error {
+func pruneUnused(ctx context.Context, f folder, o origin, p config.Paths, now time.Time) error {
 	caHash, err := pki.ClusterHash(p)
 	if err != nil {
 		return err
 	}
-	in, err := b.inventory(ctx)
+	in, err := inventoryOf(ctx, f)
 	if err != nil {
 		return err
 	}
 	for _, name := range in.unused(o, caHash, now) {
-		if err := b.remove(ctx, name); err != nil {
+		if err := f.remove(ctx, name); err != nil {
 			return err
 		}
 	}

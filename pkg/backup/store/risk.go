@@ -41,7 +41,11 @@ func RiskOf(ctx context.Context, cfg config.Config) Risk {
 	}
 	dir := cfg.SnapshotDir()
 	risk, err := disk.Ask(ctx, disk.Request{Dir: dir, Operation: "identify", Limit: riskTimeout}, func() (Risk, error) {
-		record, _ := OwnerOf(cfg).dirRecord()
+		owner := OwnerOf(cfg)
+		if owner.Shares() && !owner.isMounted(owner.Dir) {
+			return "", nil
+		}
+		record, _ := owner.dirRecord()
 		hadMarker := record.Dir == Dir(dir) && record.Marked
 		if hadMarker && !atomicfile.Exists(record.Dir.Path(dirMarker)) {
 			return "", nil
@@ -70,5 +74,5 @@ func (d Dir) Risk(cfg config.Config) Risk {
 // HasAdoptedDir reports whether the directory is the server's own, as opposed to that of a single command.
 func (owner Owner) HasAdoptedDir() bool {
 	record, _ := owner.dirRecord()
-	return record.Dir == owner.Dir
+	return record.Dir == owner.Dir || owner.shared() != ""
 }

@@ -164,14 +164,23 @@ func noAPI() (kubernetes.Interface, error) {
 // otherwise in its snapshot directory.
 func (owner Owner) VolumeLocation(ctx context.Context, kube func() (kubernetes.Interface, error)) (volumes.Location, error) {
 	if !owner.S3.Enabled() {
-		dir, err := filepath.Abs(string(owner.Dir))
-		return volumes.Location{Server: owner.Node, Path: dir}, cmp.Or(err, owner.CheckDir())
+		owner = owner.Located()
+		at, err := owner.location()
+		return at, cmp.Or(err, owner.CheckDir())
 	}
 	b, err := OpenBucket(ctx, owner.S3, kube)
 	if err != nil {
 		return volumes.Location{}, err
 	}
 	return volumes.Location{Server: owner.Node, Path: strings.TrimSuffix(b.URL(""), "/")}, nil
+}
+
+// Location returns the directory in which this server can save now, also if it has a bucket.
+func (owner Owner) Location() (volumes.Location, error) { return owner.Located().location() }
+
+func (owner Owner) location() (volumes.Location, error) {
+	dir, err := filepath.Abs(string(owner.Dir))
+	return volumes.Location{Server: owner.Node, Path: dir}, err
 }
 
 // VolumeBucket returns the configured object store, for backups of volumes.

@@ -15,8 +15,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
-// putKeys uploads the cluster's keys, encrypted with the current server token.
-func (b *Bucket) putKeys(ctx context.Context, p config.Paths) error {
+// putKeys stores the cluster's keys, encrypted with the current server token.
+func putKeys(ctx context.Context, f folder, p config.Paths) error {
 	sealed, caHash, err := bundle.SealWithServerToken(p)
 	if err != nil {
 		return err
@@ -25,7 +25,7 @@ func (b *Bucket) putKeys(ctx context.Context, p config.Paths) error {
 	if err != nil {
 		return err
 	}
-	return b.put(ctx, path.Join(backup.KeysDir, backup.KeysName(caHash, epoch.ID)), bytes.NewReader(sealed), int64(len(sealed)))
+	return f.putCounted(ctx, path.Join(backup.KeysDir, backup.KeysName(caHash, epoch.ID)), bytes.NewReader(sealed), int64(len(sealed)), nil)
 }
 
 // downloadKeys copies the files of putKeys to where a Keyring looks for them.

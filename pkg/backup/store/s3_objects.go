@@ -63,14 +63,18 @@ func (d download) Close() error {
 
 // read returns at most limit bytes of an object.
 func (b *Bucket) read(ctx context.Context, name string, limit int64) ([]byte, error) {
-	body, err := b.get(ctx, name)
+	return readIn(ctx, b, name, limit)
+}
+
+func readIn(ctx context.Context, f folder, name string, limit int64) ([]byte, error) {
+	body, err := f.get(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	defer body.Close()
 	content, err := io.ReadAll(io.LimitReader(body, limit))
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", b.URL(name), err)
+		return nil, fmt.Errorf("read %s: %w", f.URL(name), err)
 	}
 	return content, nil
 }
@@ -133,8 +137,12 @@ func (b *Bucket) putDescription(ctx context.Context, d description) error {
 }
 
 // description returns the description of a copy. It is empty if that is missing or damaged.
-func (b *Bucket) description(ctx context.Context, name string) (d description, err error) {
-	text, err := b.read(ctx, name+descriptionSuffix, maxDescription)
+func (b *Bucket) description(ctx context.Context, name string) (description, error) {
+	return descriptionIn(ctx, b, name)
+}
+
+func descriptionIn(ctx context.Context, f folder, name string) (d description, err error) {
+	text, err := readIn(ctx, f, name+descriptionSuffix, maxDescription)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return d, err
 	}

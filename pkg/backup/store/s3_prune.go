@@ -71,19 +71,27 @@ func (b *Bucket) surplusOfLost(ctx context.Context, s config.Snapshots, o origin
 	}) {
 		return nil, err
 	}
-	var all, own []Entry
+	var all []Entry
 	for _, c := range list {
 		e, err := b.checkedEntry(ctx, c)
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, e)
+	}
+	return surplusAmong(all, s, o, newest, servers, b.cfg.Retain), nil
+}
+
+// surplusAmong returns the replacedCopies that no daily, weekly or monthly retention keeps.
+func surplusAmong(all []Entry, s config.Snapshots, o origin, newest snapshotfile.Metadata, servers []string, keep int) []string {
+	var own []Entry
+	for _, e := range all {
 		if o.current(e.Metadata) || o.replaced(e.Metadata) {
 			own = append(own, e)
 		}
 	}
 	kept := calendarOf(s).keeps(placeFuture(own, time.Now()))
-	return slices.DeleteFunc(replacedCopies(all, o, newest, servers, b.cfg.Retain), func(name string) bool { return kept[name] }), nil
+	return slices.DeleteFunc(replacedCopies(all, o, newest, servers, keep), func(name string) bool { return kept[name] })
 }
 
 // replacedCopies returns the scheduled copies of former servers after which this server has uploaded at

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -53,7 +52,7 @@ func (owner Owner) upload(ctx context.Context, b *Bucket, name string, o uploadO
 	if hasFile && len(e.LacksImages) == 0 && !e.AwaitsImages {
 		return e, nil
 	}
-	images, planErr := b.planImages(ctx, owner.Paths, e)
+	images, planErr := planImages(ctx, b, owner.Paths, e)
 	if errors.As(planErr, new(*snapshotfile.InvalidError)) {
 		return e, planErr
 	}
@@ -77,15 +76,12 @@ func (owner Owner) upload(ctx context.Context, b *Bucket, name string, o uploadO
 	}
 	imagesErr := planErr
 	if imagesErr == nil {
-		imagesErr = b.putImages(ctx, images, o)
+		imagesErr = putImages(ctx, b, images, o)
 	}
 	if ctx.Err() != nil {
 		return e, ctx.Err() // the server continues
 	}
-	if imagesErr != nil {
-		images.lacking = slices.Collect(maps.Keys(images.blobs))
-	}
-	e.LacksImages = slices.Compact(slices.Sorted(slices.Values(images.lacking)))
+	e.LacksImages = images.lackingAfter(imagesErr)
 	e.AwaitsImages = false
 	return e, cmp.Or(e.save(), imagesErr)
 }

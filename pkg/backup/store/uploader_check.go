@@ -77,7 +77,7 @@ func (u *Uploader) checkNext(ctx context.Context, b *Bucket, owner Owner) (succe
 	u.uploaded = uploaded.String()
 
 	if version, err := backup.KeysVersion(owner.Paths); version != u.keysVersion && u.keys.due(now) {
-		if u.keys = u.keys.after(cmp.Or(err, b.putKeys(ctx, owner.Paths)), u.Now()); u.keys.err == nil {
+		if u.keys = u.keys.after(cmp.Or(err, putKeys(ctx, b, owner.Paths)), u.Now()); u.keys.err == nil {
 			u.keysVersion = version
 		}
 	}

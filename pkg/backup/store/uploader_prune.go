@@ -51,7 +51,7 @@ func (u *Uploader) deleteOld(ctx context.Context, b *Bucket, owner Owner, list [
 	if err := b.delete(ctx, names); err != nil {
 		return err
 	}
-	return b.pruneUnused(ctx, o, owner.Paths, u.Now())
+	return pruneUnused(ctx, b, o, owner.Paths, u.Now())
 }
 
 // expire records that copies are about to be deleted, so that no check takes them for lost.
