@@ -152,9 +152,10 @@ func (r *retries) after(err error) time.Duration {
 // rotations notices new keys. A recovery from an older snapshot would bring back the old token.
 type rotations struct{ version string }
 
-// happened reports whether a server with a bucket has another token or other CAs than at the last call.
+// happened reports whether a server with a bucket or the directory of the cluster has another token or other CAs
+// than at the last call.
 func (r *rotations) happened(owner store.Owner) bool {
-	if !owner.S3.Enabled() {
+	if !owner.S3.Enabled() && owner.Snapshots.Shared(owner.S3) == "" {
 		return false
 	}
 	before := r.version

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
@@ -37,6 +38,8 @@ type Scheduler struct {
 	save       func(context.Context, Source, Request) (store.Entry, error)
 	// These announce new settings.
 	wakeSync, wakeRun wakeup.Signal
+	// unmounted is set if Sync has last found the directory of the cluster missing.
+	unmounted atomic.Bool
 
 	mu      sync.Mutex
 	saveErr error // of the last scheduled snapshot
@@ -52,14 +55,14 @@ type Scheduler struct {
 
 // NewScheduler returns a Scheduler. The kubeconfig is that of kelp itself.
 func NewScheduler(cfg config.Config, kubeconfig, configFile string) *Scheduler {
-	from := SourceOf(cfg)
+	from := configuredSource(cfg)
 	from.ConfigFile = configFile
-	return &Scheduler{current: latest.Of(from), kubeconfig: kubeconfig, now: time.Now, save: Live, wakeSync: wakeup.New(), wakeRun: wakeup.New()}
+	return &Scheduler{current: latest.Of(from), kubeconfig: kubeconfig, now: time.Now, save: liveWhereMounted, wakeSync: wakeup.New(), wakeRun: wakeup.New()}
 }
 
 // Apply changes the configuration.
 func (s *Scheduler) Apply(_ context.Context, cfg config.Config) error {
-	from := SourceOf(cfg)
+	from := configuredSource(cfg)
 	from.ConfigFile = s.source().ConfigFile
 	s.current.Set(from)
 	s.wakeSync.Send()
@@ -70,6 +73,7 @@ func (s *Scheduler) Apply(_ context.Context, cfg config.Config) error {
 // source returns this server with its current settings.
 func (s *Scheduler) source() Source {
 	from, _, _ := s.current.Peek()
+	from.Owner = from.Assuming(!s.unmounted.Load())
 	return from
 }
 
@@ -83,7 +87,7 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 	var backups forgetter
 	var synced, compared string
 	return poll.Loop{Every: checkInterval, Changed: s.wakeSync}.Run(ctx, func(ctx context.Context) error {
-		from := s.source() // the directory must not change between the list and the decisions about it
+		from, away := s.locate() // the directory must not change between the list and the decisions about it
 		deleted, err := from.Dir.Prune(from.Owner, s.now())
 		if err != nil {
 			return err
@@ -91,11 +95,11 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 		for _, e := range deleted {
 			log.G(ctx).WithField("path", e.Location).Debug("deleted old snapshot")
 		}
-		list, err := from.Dir.List()
+		list, err := from.List()
 		if err != nil {
 			return err
 		}
-		s.checkDir(ctx, from, list)
+		s.checkDir(ctx, from, list, away)
 		text, _ := json.Marshal(list) // the entries were decoded from JSON
 		now := string(text) + lastChange(ctx, from.Dir)
 		if now != synced {
@@ -125,9 +129,9 @@ func (s *Scheduler) connect() (*apiClient, error) {
 }
 
 // checkDir compares the directory with what the server knows about it, and reads a snapshot if it is time.
-func (s *Scheduler) checkDir(ctx context.Context, from Source, list []store.Entry) {
+func (s *Scheduler) checkDir(ctx context.Context, from Source, list []store.Entry, away error) {
 	o := s.observe(list)
-	health.Report(ctx, health.SnapshotLost, cmp.Or(from.CheckDir(), o.damaged))
+	health.Report(ctx, health.SnapshotLost, cmp.Or(away, from.CheckDir(), o.damaged))
 	err := from.AdoptDir()
 	if slices.ContainsFunc(list, func(e store.Entry) bool { return e.Problem == "" && !e.Pinned }) {
 		err = cmp.Or(err, from.MarkDir())

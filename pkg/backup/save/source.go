@@ -35,8 +35,15 @@ type Source struct {
 	referenced func() []string     // lists the files that the server's settings refer to
 }
 
-// SourceOf returns the server of a configuration.
+// SourceOf returns the server of a configuration, with the directory in which it can save now.
 func SourceOf(cfg config.Config) Source {
+	from := configuredSource(cfg)
+	from.Owner = from.Located()
+	return from
+}
+
+// configuredSource is SourceOf with the configured directory. It never waits for a disk.
+func configuredSource(cfg config.Config) Source {
 	referenced := func() []string {
 		last, _, err := config.Load(config.LoadOptions{File: cfg.Paths().LastConfig})
 		if err != nil {

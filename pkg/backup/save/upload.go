@@ -13,7 +13,7 @@ import (
 )
 
 // Upload uploads new snapshots to the object store, deletes old ones there and checks the others, until
-// ctx ends.
+// ctx ends. Without a bucket, it looks after the directory of the cluster.
 func (s *Scheduler) Upload(ctx context.Context) error {
 	c, err := s.connect()
 	if err != nil {
@@ -26,9 +26,17 @@ func (s *Scheduler) Upload(ctx context.Context) error {
 		defer documents.Close()
 		return serverNames(ctx, documents)
 	}
+	keeper := &store.Keeper{Now: s.now, Servers: u.Servers}
 	var published store.Proof
 	poll.Pause(ctx, checkInterval)
 	return poll.Loop{Every: checkInterval}.Run(ctx, func(ctx context.Context) error {
+		if owner := s.source().Owner; !owner.S3.Enabled() {
+			s.endUploads()
+			s.report(ctx, store.Findings{})
+			health.Report(ctx, health.SnapshotDirectory, keeper.Step(ctx, owner))
+			return nil
+		}
+		health.Report(ctx, health.SnapshotDirectory, nil)
 		for s.uploadNext(ctx, c, u) {
 			s.wakeSync.Send()
 		}

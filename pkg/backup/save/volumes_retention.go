@@ -100,6 +100,7 @@ type places struct {
 	dir     string          // the server's snapshot directory
 	dirAway bool            // that directory is a bare mount point, or hangs
 	bucket  string          // the URL of the configured folder, "" for none
+	shared  bool            // that directory is the one of the cluster
 	names   map[string]bool // snapshots in the server's directory or in that folder
 	seen    map[string]bool // snapshots that were in one of them before
 }
@@ -110,6 +111,7 @@ func (f *forgetter) placesOf(owner store.Owner, local []store.Entry) places {
 		server:  owner.Node,
 		dir:     string(owner.Dir),
 		dirAway: owner.CheckDir() != nil,
+		shared:  owner.Shares(),
 		names:   map[string]bool{},
 		seen:    f.seen,
 	}
@@ -160,7 +162,9 @@ func (p places) unused(set volumes.Set, now time.Time) bool {
 		}
 		return goneLocally || serverLost
 	}
-	return own && !inDirectory(set.Location.Path, set.Name)
+	ofFormerServer := p.shared && set.Location.Path == p.dir && !slices.Contains(p.servers, set.Location.Server)
+	responsible := own || ofFormerServer
+	return responsible && !inDirectory(set.Location.Path, set.Name)
 }
 
 // inDirectory reports whether a directory may have a snapshot. That includes one without repositories,
