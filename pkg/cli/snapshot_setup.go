@@ -21,14 +21,15 @@ import (
 func snapshotSetupCommand() *cli.Command {
 	return &cli.Command{
 		Name: "setup", Usage: "Set up backups, prove them, and print a recovery sheet", ArgsUsage: "[s3://BUCKET/FOLDER|DIRECTORY]",
-		Description: `Looks for restic, and tries the bucket or directory from each server. If that fails, nothing
-changes. Then applies the settings without a restart, saves a snapshot with all volumes, and reads
-it back. On a terminal, asks for what is missing. It is safe to repeat, for example with new keys.
+		Description: `Tries the bucket or directory from each server. If that fails, nothing changes. Then applies the
+settings without a restart, saves a snapshot with all volumes, and reads it back. On a terminal,
+asks for what is missing. It is safe to repeat, for example with new keys or for a new sheet.
+The sheet contains the server token only on a terminal, or in the file of --sheet.
 Also takes the other flags of kelp server for snapshots and S3, such as --snapshot-volumes=false.
 
 Examples:
   # Answer questions, and save the recovery sheet
-  kelp snapshot setup >recovery.txt
+  kelp snapshot setup --sheet recovery.txt
 
   # Back up to a bucket, without questions
   kelp snapshot setup s3://backups/clusters/one --s3-endpoint s3.example.com --s3-credentials-file keys.csv
@@ -48,7 +49,8 @@ func setupFlags() []cli.Flag {
 		"s3-credentials-file": "Read the keys of the bucket from `FILE`",
 		"s3-ca-file":          "Trust the CA in `FILE` for the object store",
 	}
-	flags := withConfigFlags(yesFlag())
+	flags := withConfigFlags(yesFlag(),
+		&cli.StringFlag{Name: "sheet", Usage: "Write the recovery sheet, with the token, to `FILE`", TakesFile: true})
 	for _, flag := range flags {
 		f, isString := flag.(*cli.StringFlag)
 		if isString && shown[f.Name] != "" {
@@ -75,9 +77,12 @@ func loadForSetup(c *cli.Context) (config.Config, error) {
 }
 
 func setUpBackups(c *cli.Context, cfg config.Config) error {
-	sheet, err := setup.OpenSheet(cfg.Paths(), c.App.Writer, c.App.ErrWriter)
+	if c.IsSet("sheet") && c.String("sheet") == "" {
+		return errors.New("--sheet needs the name of a file")
+	}
+	output, err := setup.OpenSheet(cfg.Paths(), c.String("sheet"), c.App.Writer, c.App.ErrWriter)
 	if err != nil {
-		return err
+		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	// The temporary datastore of the proof logs how it starts and stops.
 	ctx, stop := process.Setup(config.Log{Level: config.LogError, Format: cfg.Log.Format}, c.Bool("debug"))
@@ -94,7 +99,7 @@ func setUpBackups(c *cli.Context, cfg config.Config) error {
 	cluster.Progress = progressTo(c.App.ErrWriter)
 	cluster.Warn = func(text string) { fmt.Fprintln(c.App.ErrWriter, "warning:", printable.Text(text)) }
 
-	plan, err := planBackups(c, cluster)
+	plan, err := planBackups(c, cluster, output)
 	if errors.Is(err, errDeclined) {
 		return err
 	}
@@ -109,7 +114,17 @@ func setUpBackups(c *cli.Context, cfg config.Config) error {
 		return unfinishedSetup(ctx, "the settings apply, but the backup failed", err)
 	}
 	printSetup(c, cluster, e)
-	return sheet.Print(cluster.Sheet(ctx))
+	sheet, err := cluster.Sheet(ctx)
+	if err == nil {
+		err = cluster.Deliver(ctx, sheet, output)
+	}
+	if err != nil {
+		return unfinishedSetup(ctx, "the backup works, but the recovery sheet failed", err)
+	}
+	if c.IsSet("sheet") {
+		fmt.Fprintf(c.App.ErrWriter, "Wrote the recovery sheet to %s. It contains the token: move it to a safe place outside the cluster.\n", c.String("sheet"))
+	}
+	return nil
 }
 
 // unfinishedSetup returns the error of a setup that has changed something, and prints no sheet.
@@ -121,7 +136,7 @@ func unfinishedSetup(ctx context.Context, outcome string, err error) error {
 }
 
 // planBackups returns a plan that all servers have tried.
-func planBackups(c *cli.Context, cluster *setup.Cluster) (setup.Plan, error) {
+func planBackups(c *cli.Context, cluster *setup.Cluster, output setup.SheetOutput) (setup.Plan, error) {
 	request := setup.Request{Place: c.Args().First(), Flags: givenFlags(c)}
 	delete(request.Flags, "data-dir") // these two are for the command itself
 	delete(request.Flags, "debug")
@@ -134,21 +149,22 @@ func planBackups(c *cli.Context, cluster *setup.Cluster) (setup.Plan, error) {
 	if err != nil {
 		return setup.Plan{}, err
 	}
-	needsRestic := request.WantsVolumes()
-	if c.IsSet("snapshot-volumes") {
-		needsRestic = c.Bool("snapshot-volumes")
-	}
-	if needsRestic {
-		if err := cluster.CheckRestic(c.Context); err != nil { // before the user types keys
-			return setup.Plan{}, err
-		}
-	}
 	plan, err := request.Plan()
 	if err != nil {
 		return plan, err
 	}
+	next, err := plan.Into(request.Current)
+	if err != nil {
+		return plan, err
+	}
+	if err := output.CheckApart(c.Context, next); err != nil {
+		return plan, err
+	}
 	if err := cluster.Try(c.Context, plan); err != nil {
 		return plan, err
+	}
+	if left := request.Current.Snapshots.Shared(request.Current.S3); left != "" && left != next.SnapshotDir() {
+		cluster.Warn("the backups in " + left + " stay there, and kelp no longer deletes them")
 	}
 	if request.LeavesBucket(plan) {
 		err = confirm(c, "The backups in "+setup.Place(request.Current)+" stay there. kelp no longer deletes them, and reads them only if the new keys can.")
@@ -160,7 +176,7 @@ func planBackups(c *cli.Context, cluster *setup.Cluster) (setup.Plan, error) {
 func printSetup(c *cli.Context, cluster *setup.Cluster, e store.Entry) {
 	cfg := cluster.Config
 	warnOfSnapshot(c, cfg, e)
-	if !cfg.S3.Enabled() {
+	if !cfg.S3.Enabled() && !store.OwnerOf(cfg).Shares() {
 		warnOfImages(c, cfg)
 	}
 	fmt.Fprintf(c.App.ErrWriter, "Saved and read back %s, volumes: %s\n", e.Name, volumesOf(e))

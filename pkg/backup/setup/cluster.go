@@ -22,7 +22,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 const (
@@ -41,13 +40,14 @@ type Cluster struct {
 
 	documents *state.Store
 	kube      kubernetes.Interface
-	volumes   *volumes.Cluster
 	peer      peer.Client
 	machines  []registry.Machine
 	// hasFirst is set by Try if the files of one server have the settings of the cluster.
 	hasFirst bool
 	// onDataDisk are the servers on which Try has found the directory on a disk of the data.
 	onDataDisk []string
+	// ownDirs has the setting snapshots.dir that Try has found to remain on each server.
+	ownDirs map[string]string
 }
 
 // Connect reads the machines of the cluster. The caller sets Progress and Warn.
@@ -62,7 +62,7 @@ func Connect(ctx context.Context, cfg config.Config, documents *state.Store) (*C
 	if copied != nil {
 		return nil, errors.New("this cluster is a drill, and only reads the backups of the original")
 	}
-	c := &Cluster{Config: cfg, documents: documents}
+	c := &Cluster{Config: cfg, documents: documents, ownDirs: map[string]string{}}
 	kubeconfig := pki.KubeconfigOf(cfg.Paths(), pki.Kelp)
 	rest, err := kubeclient.Config(kubeconfig)
 	if err != nil {
@@ -72,9 +72,6 @@ func Connect(ctx context.Context, cfg config.Config, documents *state.Store) (*C
 		return nil, err
 	}
 	if c.kube, err = kubeclient.New(kubeconfig); err != nil {
-		return nil, err
-	}
-	if c.volumes, err = volumes.Connect(documents, kubeconfig); err != nil {
 		return nil, err
 	}
 	all, err := registry.List(ctx, documents)
@@ -126,8 +123,12 @@ func (c *Cluster) Try(ctx context.Context, p Plan) error {
 	if err != nil {
 		return err
 	}
+	place := Place(next)
+	if p.hasDirectory() {
+		place = next.Snapshots.SharedDir
+	}
 	for _, server := range c.servers() {
-		c.Progress.Stepf("Trying %s on %s", Place(next), server.Name)
+		c.Progress.Stepf("Trying %s on %s", place, server.Name)
 		a, err := c.ask(ctx, server, stepTry, p)
 		if err != nil {
 			return err
@@ -135,9 +136,13 @@ func (c *Cluster) Try(ctx context.Context, p Plan) error {
 		if !a.Joined {
 			c.hasFirst = true
 		}
-		if a.SameDisk {
+		c.ownDirs[server.Name] = a.Dir
+		switch {
+		case p.hasDirectory() && overrides(a.Dir, place):
+			c.Warn(fmt.Sprintf("%s saves its backups in %s, because it has the setting snapshots.dir", server.Name, a.Dir))
+		case a.SameDisk:
 			c.onDataDisk = append(c.onDataDisk, server.Name)
-			c.Warn(fmt.Sprintf("on %s, %s is %s", server.Name, Place(next), store.SameDisk.Describe()))
+			c.Warn(fmt.Sprintf("on %s, %s is %s", server.Name, place, store.SameDisk.Describe()))
 		}
 	}
 	return nil
@@ -155,20 +160,45 @@ func (c *Cluster) Apply(ctx context.Context, p Plan) error {
 			return err
 		}
 	}
+	if p.hasDirectory() {
+		if err := c.askAll(ctx, stepMark, p); err != nil {
+			return err
+		}
+	}
 	if err := c.write(ctx, p); err != nil {
 		return err
 	}
 	for _, server := range c.servers() {
-		err := poll.Until(ctx, applyTimeout, func(context.Context) error {
-			_, err := c.ask(ctx, server, stepConfirm, Plan{Settings: p.Settings})
-			return err
-		})
-		if err != nil {
+		if err := c.confirm(ctx, server, p.Settings); err != nil {
 			return err
 		}
 	}
+	if p.hasDirectory() {
+		if err := c.switchToDirectory(ctx); err != nil {
+			return err
+		}
+		next.Snapshots.Dir = c.ownDirs[next.Node.Name]
+	}
 	c.Config = next
 	return c.recordRun(ctx, true)
+}
+
+// askAll lets one server after another take a step.
+func (c *Cluster) askAll(ctx context.Context, step string, p Plan) error {
+	for _, server := range c.servers() {
+		if _, err := c.ask(ctx, server, step, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// confirm waits until a server runs with some settings.
+func (c *Cluster) confirm(ctx context.Context, server registry.Machine, settings map[string][]string) error {
+	return poll.Until(ctx, applyTimeout, func(context.Context) error {
+		_, err := c.ask(ctx, server, stepConfirm, Plan{Settings: settings})
+		return err
+	})
 }
 
 func (c *Cluster) write(ctx context.Context, p Plan) error {
@@ -177,10 +207,8 @@ func (c *Cluster) write(ctx context.Context, p Plan) error {
 	if err := p.storeKeys(ctx, c.kube); err != nil {
 		return err
 	}
-	for _, server := range c.servers() {
-		if _, err := c.ask(ctx, server, stepWrite, Plan{Settings: p.Settings}); err != nil {
-			return err
-		}
+	if err := c.askAll(ctx, stepWrite, Plan{Settings: p.Settings}); err != nil {
+		return err
 	}
 	if c.hasFirst {
 		return nil

@@ -7,13 +7,14 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 const (
-	dropInName   = "50-backups.yaml"
+	dropInName   = backup.SetupFile
 	dropInHeader = "# Written by kelp snapshot setup. You can edit these settings, which override the main file.\n"
 )
 
@@ -65,6 +66,15 @@ func (d dropIn) content(p Plan, origins config.Origins) ([]byte, error) {
 		return nil, err
 	}
 	return append([]byte(dropInHeader), text...), nil
+}
+
+// directory returns the directory that the file names, or "".
+func (d dropIn) directory() (string, error) {
+	content, err := os.ReadFile(d.file)
+	if err != nil {
+		return "", err
+	}
+	return backup.DirectoryIn(content)
 }
 
 func (d dropIn) write(content []byte) error {

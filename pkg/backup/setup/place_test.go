@@ -17,7 +17,7 @@ func TestTerminalAsksAgainForInvalidPlace(t *testing.T) {
 		asked = append(asked, q.Text)
 		return answers[len(asked)-1], nil
 	}})
-	if p.get("snapshot-dir") != answers[2] || !strings.Contains(asked[1], "slash") || !strings.Contains(asked[2], "mount the share") {
+	if p.get(sharedDirFlag) != answers[2] || !strings.Contains(asked[1], "slash") || !strings.Contains(asked[2], "mount the share") {
 		t.Errorf("the questions %q lead to %v", asked, p.Settings)
 	}
 }

@@ -17,12 +17,17 @@ type Plan struct {
 	// Keys and CA are the new content of the Secret. Without keys, the servers keep their credentials.
 	Keys *s3keys.Keys `json:"keys,omitempty"`
 	CA   []byte       `json:"ca,omitempty"`
+	// NamesDirectory is set if the user has named the directory. Only that makes an empty one a place for backups.
+	NamesDirectory bool `json:"namesDirectory,omitempty"`
 }
 
 func (p Plan) set(flag, value string) { p.Settings[flag] = []string{value} }
 
 // get returns the new value of a setting, or "".
 func (p Plan) get(flag string) string { return strings.Join(p.Settings[flag], "") }
+
+// hasDirectory reports whether the place of the plan is a directory.
+func (p Plan) hasDirectory() bool { return p.get(sharedDirFlag) != "" && p.get("s3-bucket") == "" }
 
 // setDefault sets a value unless the user has given one.
 func (p Plan) setDefault(flag, value string) {

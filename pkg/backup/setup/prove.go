@@ -17,6 +17,9 @@ func (c *Cluster) Prove(ctx context.Context, configFile string) (store.Entry, er
 	c.Progress.Step("Saving a backup")
 	from := save.SourceOf(c.Config)
 	from.ConfigFile = configFile
+	if from.FallsBack() {
+		return store.Entry{}, fmt.Errorf("%s is no longer mounted", Place(c.Config))
+	}
 	e, err := save.Live(ctx, from, save.Request{Name: "setup", Reason: store.OnDemand, Volumes: c.Config.Snapshots.Volumes, Progress: c.Progress})
 	if err != nil {
 		return e, err
@@ -26,9 +29,12 @@ func (c *Cluster) Prove(ctx context.Context, configFile string) (store.Entry, er
 		c.Warn("the snapshot lacks " + missing)
 	}
 	if c.Config.S3.Enabled() {
-		if err := c.proveCopy(ctx, e.Name); err != nil {
-			return e, err
-		}
+		err = c.proveCopy(ctx, e.Name)
+	} else {
+		err = c.proveImages(ctx, from.Owner, e)
+	}
+	if err != nil {
+		return e, err
 	}
 	if e.LacksVolumes() {
 		return e, fmt.Errorf("snapshot %s lacks volumes", e.Name)
@@ -58,6 +64,15 @@ func (c *Cluster) proveCopy(ctx context.Context, name string) error {
 		return fmt.Errorf("could not read %s back", b.URL(name))
 	}
 	return err
+}
+
+// proveImages stores the imported images of a snapshot in the directory, and reads them.
+func (c *Cluster) proveImages(ctx context.Context, owner store.Owner, e store.Entry) error {
+	e, err := owner.Complete(ctx, e, c.Progress)
+	if err != nil {
+		return err
+	}
+	return owner.VerifyImages(ctx, []store.Entry{e})
 }
 
 func (c *Cluster) proveVolumes(ctx context.Context, e store.Entry) error {

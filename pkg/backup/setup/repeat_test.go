@@ -52,9 +52,9 @@ func TestRedirectedSheetSurvivesUnfinishedRepetition(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer file.Close()
-		out, failed := OpenSheet(config.Paths{Epoch: dir + "/epoch"}, file, io.Discard)
+		out, failed := OpenSheet(config.Paths{Epoch: dir + "/epoch"}, "", file, io.Discard)
 		for _, sheet := range finished {
-			failed = errors.Join(failed, out.Print(sheet))
+			failed = errors.Join(failed, out.print(sheet))
 		}
 		text, err := os.ReadFile(file.Name())
 		if err := errors.Join(failed, err); err != nil {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
@@ -35,14 +34,13 @@ type Request struct {
 	Ask func(Question) (string, error)
 }
 
-// WantsVolumes reports whether the backups contain the volumes, unless a flag says otherwise.
-func (r Request) WantsVolumes() bool { return !r.Repeated || r.Current.Snapshots.Volumes }
-
 // Plan completes the request with the current settings and with answers. It changes nothing.
 func (r Request) Plan() (Plan, error) {
 	p := Plan{Settings: map[string][]string{}}
 	maps.Copy(p.Settings, r.Flags)
-	p.setDefault("snapshot-volumes", strconv.FormatBool(r.WantsVolumes()))
+	if !r.Current.Snapshots.Volumes && !r.Repeated {
+		p.setDefault("snapshot-volumes", "true")
+	}
 	if r.Current.Snapshots.Disable && !r.Repeated {
 		p.setDefault("snapshot-disable", "false")
 	}
@@ -57,7 +55,7 @@ func (r Request) Plan() (Plan, error) {
 	case remote:
 		err = r.planBucket(&p, u)
 	default:
-		err = r.planDirectory(p, place)
+		err = r.planDirectory(&p, place)
 	}
 	if err != nil {
 		return p, err
@@ -68,7 +66,7 @@ func (r Request) Plan() (Plan, error) {
 
 func (r Request) place(p Plan) (string, error) {
 	bucket := cmp.Or(p.get("s3-bucket"), r.Current.S3.Bucket)
-	dir := cmp.Or(p.get("snapshot-dir"), r.Current.Snapshots.Dir)
+	dir := cmp.Or(p.get(sharedDirFlag), p.get(dirFlag), r.Current.Snapshots.SharedDir, r.Current.Snapshots.Dir)
 	switch {
 	case r.Place != "":
 		return r.Place, nil
@@ -82,7 +80,7 @@ func (r Request) place(p Plan) (string, error) {
 	return "", hint.New("name a bucket or a directory for the backups", "kelp snapshot setup s3://BUCKET/FOLDER, or kelp snapshot setup /mnt/backups")
 }
 
-func (r Request) planDirectory(p Plan, dir string) error {
+func (r Request) planDirectory(p *Plan, dir string) error {
 	if r.Current.S3.Enabled() {
 		return hint.New("the backups go to "+Place(r.Current), "to stop that, remove s3.bucket and s3.authFrom from the files that kelp config shows")
 	}
@@ -91,7 +89,10 @@ func (r Request) planDirectory(p Plan, dir string) error {
 			return fmt.Errorf("--%s is for a bucket, but %s is a directory", flag, dir)
 		}
 	}
-	p.set("snapshot-dir", filepath.Clean(dir))
+	dir = filepath.Clean(dir)
+	p.NamesDirectory = r.Place != "" || dir != filepath.Clean(r.Current.Snapshots.SharedDir)
+	delete(p.Settings, dirFlag) // it is another way to name the place
+	p.set(sharedDirFlag, dir)
 	return nil
 }
 

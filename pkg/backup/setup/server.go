@@ -27,6 +27,10 @@ const (
 	stepTry     = "try"
 	stepWrite   = "write"
 	stepConfirm = "confirm"
+	// These are for a directory.
+	stepMark     = "mark"
+	stepRelease  = "release"
+	stepDescribe = "describe"
 )
 
 // probeTimeout is below the minute after which the API server ends a request.
@@ -40,6 +44,9 @@ type answer struct {
 	Joined bool `json:"joined,omitempty"`
 	// SameDisk is set if the backups would be on a disk of the data.
 	SameDisk bool `json:"sameDisk,omitempty"`
+	// Dir is snapshots.dir after the plan, or for stepDescribe the directory in the drop-in, if HasDropIn is set.
+	Dir       string `json:"dir,omitempty"`
+	HasDropIn bool   `json:"hasDropIn,omitempty"`
 }
 
 // Server is the part of one server. The running process does it, because its flags and its proxy count.
@@ -68,6 +75,12 @@ func (s Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		err = s.write(p)
 	case stepConfirm:
 		err = s.confirm(p)
+	case stepMark:
+		err = s.mark(r.Context(), p)
+	case stepRelease:
+		err = s.release()
+	case stepDescribe:
+		a, err = s.describe()
 	default:
 		http.NotFound(w, r)
 		return
@@ -86,16 +99,20 @@ type change struct {
 	content []byte
 }
 
+func (s Server) dropIn(cfg config.Config) (dropIn, error) {
+	known, _, err := membership.Read(cfg.Paths())
+	return dropIn{file: filepath.Join(config.DropIns(s.Source.File), dropInName), joined: known.Joined()}, err
+}
+
 func (s Server) prepare(p Plan) (c change, err error) {
 	cfg, origins, err := s.Source.Load(nil)
 	if err != nil {
 		return c, fmt.Errorf("its configuration is invalid: %w", err)
 	}
-	known, _, err := membership.Read(cfg.Paths())
+	c.to, err = s.dropIn(cfg)
 	if err != nil {
 		return c, err
 	}
-	c.to = dropIn{file: filepath.Join(config.DropIns(s.Source.File), dropInName), joined: known.Joined()}
 	c.next, err = p.Into(cfg)
 	if err != nil {
 		return c, err
@@ -114,8 +131,15 @@ func (s Server) try(ctx context.Context, p Plan) (answer, error) {
 		return answer{}, err
 	}
 	a := answer{Joined: c.to.joined}
+	if p.hasDirectory() {
+		c.next, err = s.tryDirectory(ctx, p, c.next)
+		if err != nil {
+			return a, err
+		}
+	}
+	a.Dir = c.next.Snapshots.Dir
 	dir := c.next.SnapshotDir()
-	if p.get("snapshot-dir") != "" {
+	if p.get(dirFlag) != "" {
 		if err := disk.AcceptsWrites(ctx, dir); err != nil {
 			return a, err
 		}

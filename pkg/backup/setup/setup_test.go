@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
-	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // load returns the completed configuration of a server with a file.
@@ -94,10 +92,10 @@ func TestNewKeysReplaceOldOnesAndKeepOtherSettings(t *testing.T) {
 func TestSettingsWithoutEffectAreRejected(t *testing.T) {
 	t.Parallel()
 	withFile := newServer(t, "", nil)
-	writeFile(t, withFile.Source.File+".d/90-mine.yaml", "snapshots: {volumes: false}")
+	writeFile(t, withFile.Source.File+".d/90-mine.yaml", "snapshots: {sharedDir: /other}")
 	for want, s := range map[string]Server{
-		"90-mine.yaml:1 sets snapshots.volumes": withFile,
-		"--snapshot-dir sets snapshots.dir":     newServer(t, "", map[string][]string{"snapshot-dir": {"/other"}}),
+		"90-mine.yaml:1 sets snapshots.sharedDir":        withFile,
+		"--snapshot-shared-dir sets snapshots.sharedDir": newServer(t, "", map[string][]string{"snapshot-shared-dir": {"/other"}}),
 	} {
 		_, err := s.try(t.Context(), mustPlan(t, Request{Current: s.Running(), Place: t.TempDir()}))
 		if !strings.Contains(fmt.Sprint(err), want) {
@@ -110,7 +108,7 @@ func TestJoinedServerWritesNoSettingsOfCluster(t *testing.T) {
 	t.Parallel()
 	p := mustPlan(t, Request{Current: newServer(t, "", nil).Running(), Place: "/mnt/backups"})
 	text, err := dropIn{file: filepath.Join(t.TempDir(), dropInName), joined: true}.content(p, nil)
-	if err != nil || string(text) != dropInHeader+"snapshots:\n  dir: /mnt/backups\n" {
+	if err != nil || text != nil {
 		t.Errorf("got %s, %v", text, err)
 	}
 }
@@ -133,23 +131,6 @@ func TestMistakesOfRequestsAreNamedWithoutSecrets(t *testing.T) {
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 			t.Errorf("got %v, want %q", err, want)
 		}
-	}
-}
-
-func TestOnlyNodesThatNeedResticStopSetup(t *testing.T) {
-	t.Parallel()
-	var warnings []string
-	err := judgeRestic([]resticOfNode{
-		{node: "good", needed: true},
-		{node: "database", needed: true, problem: "missing"},
-		{node: "stateless", problem: "missing"},
-		{node: "silent", needed: true, unasked: io.EOF},
-	}, func(text string) { warnings = append(warnings, text) })
-	if fmt.Sprint(err) != "node database: missing" || len(warnings) != 2 {
-		t.Errorf("got %v and the warnings %q", err, warnings)
-	}
-	if advice := hint.Of(err); !strings.Contains(advice, "/usr/local/bin") {
-		t.Errorf("the hint %q does not help if the package is too old", advice)
 	}
 }
 

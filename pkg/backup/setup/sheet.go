@@ -1,7 +1,11 @@
 package setup
 
 import (
+	"cmp"
 	"context"
+	"encoding/pem"
+	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -18,34 +22,61 @@ const (
 	caFile    = "/etc/kelp/s3-ca.crt"
 )
 
-// Sheet says how to recover a cluster on a new machine. It has no secrets, because output ends up in logs.
+// sheetTitle starts each sheet.
+const sheetTitle = "RECOVERY SHEET for "
+
+// Sheet says how to recover a cluster on a new machine.
 type Sheet struct {
 	config          config.Config
-	privateCA       bool
+	ca              string // of the store, if that is private
 	servers, agents int
 	onDataDisk      []string // the servers that have the directory on a disk of their data
+	otherDirs       []string // the directories of servers that save elsewhere, each with its server
+	// token is set only in a full sheet.
+	token string
 }
 
-// Sheet returns the recovery sheet for the settings in effect.
-func (c *Cluster) Sheet(ctx context.Context) Sheet {
+// Sheet returns the recovery sheet for the settings in effect. It has no secrets, because output ends up in logs.
+func (c *Cluster) Sheet(ctx context.Context) (Sheet, error) {
 	cfg, ca := c.Current(ctx)
-	servers := len(c.servers())
-	return Sheet{
-		config: cfg, privateCA: len(ca) > 0 || cfg.S3.CAFile != "",
-		servers: servers, agents: len(c.machines) - servers, onDataDisk: c.onDataDisk,
+	if cfg.S3.Enabled() && cfg.S3.CAFile != "" {
+		var err error
+		ca, err = os.ReadFile(cfg.S3.CAFile)
+		if err != nil {
+			return Sheet{}, fmt.Errorf("s3.caFile: %w", err)
+		}
 	}
+	servers := c.servers()
+	s := Sheet{config: cfg, ca: certificatesIn(ca), servers: len(servers), agents: len(c.machines) - len(servers), onDataDisk: c.onDataDisk}
+	for _, server := range servers {
+		if dir := cmp.Or(c.ownDirs[server.Name], cfg.Snapshots.SharedDir); overrides(dir, Place(cfg)) {
+			s.otherDirs = append(s.otherDirs, dir+" on "+server.Name)
+		}
+	}
+	return s, nil
+}
+
+// certificatesIn returns the certificates of a PEM file, which can also contain a private key.
+func certificatesIn(text []byte) string {
+	var found []byte
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			found = append(found, pem.EncodeToMemory(block)...)
+		}
+	}
+	return strings.TrimSpace(string(found))
 }
 
 // String returns the text. Only its commands are indented by four spaces.
 func (s Sheet) String() string {
 	lines := slices.Concat(
-		[]string{"RECOVERY SHEET for " + Place(s.config), ""},
+		[]string{sheetTitle + Place(s.config), ""},
 		s.warnings(),
-		[]string{"Keep these outside the cluster, with this sheet:"},
-		s.toKeep(),
+		[]string{"A recovery needs:"},
+		s.needs(),
 		[]string{
 			"",
-			"On a new machine, install restic, and kelp without starting it (INSTALL_KELP_SKIP_START=true).",
+			"On a new machine, install kelp without starting it (INSTALL_KELP_SKIP_START=true).",
 			"Put the files in place, make sure that the old servers are off, and run as root:",
 			"",
 			"    " + s.restoreCommand(),
@@ -73,23 +104,35 @@ func (s Sheet) usesRole() bool {
 	return s3.InstanceRole && s3.AuthFrom == "" && s3.CredentialsFile == "" && s3.AccessKey == ""
 }
 
-func (s Sheet) toKeep() []string {
-	lines := []string{
-		"- The server token, for " + tokenFile + ". Copy it now from " + s.config.Paths().TokenFile + ",",
-		"  and again after each rotation. Without it, no backup can be read.",
+func (s Sheet) tokenLines() []string {
+	if s.token == "" {
+		return []string{
+			"- The server token, for " + tokenFile + ". Without it, no backup can be read. This output can end up",
+			"  in logs, so it lacks the token. To get the full sheet, run: kelp snapshot setup --sheet=FILE",
+		}
 	}
+	return []string{
+		"- The server token, for " + tokenFile + " with mode 0600. It opens all backups, and gives full access to",
+		"  the cluster. Keep this sheet secret and outside the cluster, and make a new one after each rotation.",
+		"",
+		s.token,
+		"",
+	}
+}
+
+func (s Sheet) needs() []string {
+	lines := s.tokenLines()
 	switch {
 	case !s.config.S3.Enabled():
-		lines = append(lines, "- The whole directory "+Place(s.config)+", for the same path.",
-			"- The archives of imported images, if any: a directory has only their names.")
+		lines = append(lines, "- The whole directory "+Place(s.config)+", mounted at the same path.")
 	case s.usesRole():
 		lines = append(lines, "- The name of the instance role, which the new machine needs, too.")
 	default:
 		lines = append(lines, "- The keys of the bucket, for "+keysFile+" with mode 0600, as the two lines",
 			"  aws_access_key_id = KEY and aws_secret_access_key = SECRET.")
 	}
-	if s.privateCA {
-		lines = append(lines, "- The CA certificate of the store, for "+caFile+".")
+	if s.ca != "" {
+		lines = append(lines, "- The CA certificate of the store, for "+caFile+":", "", s.ca, "")
 	}
 	return append(lines, "- install.sh and the binary or release files of kelp "+version.Version+", or of the version that you upgrade to.")
 }
@@ -105,7 +148,7 @@ func (s Sheet) restoreCommand() string {
 		if s3.BucketLookup != config.LookupAuto {
 			words = append(words, "--s3-bucket-lookup="+string(s3.BucketLookup))
 		}
-		if s.privateCA {
+		if s.ca != "" {
 			words = append(words, "--s3-ca-file="+caFile)
 		}
 		if s3.SkipTLSVerify {
@@ -124,8 +167,11 @@ func (s Sheet) notes() []string {
 	if s.agents > 0 {
 		lines = append(lines, "If the agents are lost, too, add --remove-agents.")
 	}
-	if s.config.S3.Proxy != "" { // its URL can contain a password
+	if s.config.S3.Proxy != "" {
 		lines = append(lines, "If the new machine needs the proxy, too, set s3.proxy in "+config.DefaultFile+" first.")
+	}
+	if s.config.S3.Proxy != "" && s.token != "" { // its URL can contain a password
+		lines = append(lines, "The proxy is "+s.config.S3.Proxy)
 	}
 	if !s.config.Snapshots.Volumes {
 		lines = append(lines, "The backups do not contain the data of volumes.")
@@ -133,9 +179,14 @@ func (s Sheet) notes() []string {
 	if s.config.S3.Enabled() {
 		return lines
 	}
+	if len(s.otherDirs) > 0 {
+		lines = append(lines, "Newer backups can be in "+strings.Join(s.otherDirs, ", ")+".")
+	}
+	if s.config.Snapshots.Shared(s.config.S3) == "" {
+		return append(lines, "This directory has only the names of imported images, so keep their archives for kelp image import.")
+	}
 	if s.servers > 1 {
 		lines = append(lines, "Each server saves backups while it is the leader. Unless they share the directory, keep that of each.")
 	}
-	lines = append(lines, "After the start, run kelp image import for each image that the restore names.")
-	return append(lines, "When the volumes are back, resume the backups: kelp snapshot setup "+printable.ShellWord(Place(s.config)))
+	return lines
 }
