@@ -20,12 +20,12 @@ func imageUse(s *subsystems) supervisor.Component {
 }
 
 // imageBackup returns where a server gets the imported images that no server has. A drill reads the
-// bucket of the original.
+// backups of the original.
 func imageBackup(s *subsystems) imagestore.Opener {
 	return func(ctx context.Context, blob digest.Digest) (io.ReadCloser, error) {
-		open := restore.ImageSource(s.config.Paths(), s.backupConfig().S3, s.connect)
+		open := restore.ImageSource(s.backupConfig(), s.connect)
 		if open == nil {
-			return nil, errors.New("no bucket is configured")
+			return nil, errors.New("the cluster has no bucket or directory for backups")
 		}
 		return open(ctx, blob)
 	}

@@ -61,7 +61,6 @@ func (m *setup) plan(last Record) (err error) {
 		if err := m.planSettings(machines); err != nil {
 			return err
 		}
-		m.report.HasBucket = m.cfg.S3.Enabled()
 		for _, image := range m.original.images {
 			m.report.Images = append(m.report.Images, image.Name)
 		}
@@ -83,6 +82,7 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 		return err
 	}
 	var file []byte
+	named := setupDirectories{}
 	m.model = m.snapshot.Node
 	if err := m.snapshot.EachFile(func(f snapshotfile.File) error {
 		server, name, _ := strings.Cut(f.Name, "/")
@@ -90,11 +90,13 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 		if candidate && name == backup.SettingsFile {
 			m.model, file = server, f.Content
 		}
+		named.add(f)
 		return nil
 	}); err != nil {
 		return err
 	}
 	p.readOld(m.snapshot.Settings, file)
+	p.adoptDirectory(named)
 	u, remote, _ := store.ParseURL(m.opts.Source)
 	if remote && u.Name == "" { // the bucket may be a copy of the old one
 		p.old.S3.Bucket, p.old.S3.Folder = u.Bucket, u.Folder
@@ -112,9 +114,6 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 		return errors.Join(checkSettings(m.cfg, m.snapshot), err)
 	}
 	m.report.Settings, m.report.LeftOut = p.toWrite(), p.leftOut
-	if m.drill == nil && m.cfg.Snapshots.Dir == "" && !m.cfg.S3.Enabled() {
-		m.report.FormerDir = p.old.Snapshots.Dir
-	}
 	return nil
 }
 

@@ -107,7 +107,7 @@ func writeRequests(p config.Paths, requests []restoreRequest) error {
 
 // Restore carries out a plan with the action RestoreSnapshot, and reports whether it has replaced the data.
 func (p StartPlan) Restore(ctx context.Context, cfg config.Config, opts Options) (done bool, err error) {
-	file, err := store.Fetch(ctx, store.OwnerOf(cfg), backup.KeyringOf(cfg), opts.Source)
+	file, err := store.Fetch(ctx, store.OwnerOf(cfg).Located(), backup.KeyringOf(cfg), opts.Source)
 	if err != nil {
 		return false, err
 	}
