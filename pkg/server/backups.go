@@ -24,8 +24,13 @@ func (s *subsystems) applySnapshots(ctx context.Context, cfg config.Config) erro
 	if err := s.snapshots.Apply(ctx, cfg); err != nil {
 		return err
 	}
-	s.uploads.Set(cfg.S3.Enabled())
+	s.uploads.Set(hasBackupPlace(cfg))
 	return nil
+}
+
+// hasBackupPlace reports whether a server sends its backups to the cluster's bucket or directory.
+func hasBackupPlace(cfg config.Config) bool {
+	return cfg.S3.Enabled() || cfg.Snapshots.Shared(cfg.S3) != ""
 }
 
 // backupConfig returns the configuration with the current settings of backups. A drill does not restrict
@@ -47,7 +52,10 @@ func backupConfigApplier(s *subsystems) reload.Applier {
 	}}
 }
 
+func backupSetup(s *subsystems) setup.Server {
+	return setup.Server{Source: s.source, Running: s.backupConfig, Kube: s.connect, Reconnect: s.volumes.stores.Reconnect}
+}
+
 func backupSetupEndpoint(s *subsystems) endpoint {
-	steps := setup.Server{Source: s.source, Running: s.backupConfig, Kube: s.connect, Reconnect: s.volumes.stores.Reconnect}
-	return endpoint{setup.Path, onlyServers(steps), []string{http.MethodPost}}
+	return endpoint{setup.Path, onlyServers(backupSetup(s)), []string{http.MethodPost}}
 }

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup/save"
+	"github.com/kelp-project/kelp/pkg/backup/setup"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 )
@@ -32,7 +35,23 @@ func afterMigrations(s *subsystems, list []supervisor.Component) []supervisor.Co
 	}
 	return append(list,
 		supervisor.Component{Name: names.Migrations, Essential: true, After: []string{names.Datastore}, Once: true, Run: m.Prepare},
-		supervisor.Component{Name: names.MigrationsAPI, After: []string{names.APIServer}, Run: m.Run, Message: m.StatusMessage})
+		supervisor.Component{Name: names.MigrationsAPI, After: []string{names.APIServer}, Run: migrateWithAdoption(s, m), Message: m.StatusMessage})
+}
+
+// migrateWithAdoption returns a function that runs the migrations, and then adopts the directory of backups.
+func migrateWithAdoption(s *subsystems, m *formats.Migrator) func(context.Context) error {
+	migrated := func(ctx context.Context) (bool, error) {
+		format, err := m.Format(ctx)
+		return format == datadir.Current, err
+	}
+	return func(ctx context.Context) error {
+		var adopting sync.WaitGroup
+		defer adopting.Wait()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		adopting.Go(func() { setup.Adoption{Server: backupSetup(s), Documents: s.documents, Migrated: migrated}.Run(ctx) })
+		return m.Run(ctx)
+	}
 }
 
 // checkExternalFormat returns an error if this server must not exchange keys through an external

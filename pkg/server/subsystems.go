@@ -133,7 +133,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	s.documents = state.OpenAt(cfg, s.datastore)
 	s.snapshots = save.NewScheduler(cfg, s.kubeconfig, opts.source.File)
 	s.backups.Set(configured)
-	s.uploads = toggle.New(cfg.S3.Enabled())
+	s.uploads = toggle.New(hasBackupPlace(cfg))
 	s.election = newElection(s)
 	s.nodes = nodecache.New(s.connect)
 	s.prober = newProber(s)
