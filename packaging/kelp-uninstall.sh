@@ -292,6 +292,7 @@ main() {
 	node=$(setting node.name)
 	kubeconfig=$(setting kubeconfig.path)
 	snapshots=$(setting snapshots.dir)
+	case $snapshots in /*) ;; *) snapshots=$(setting snapshots.sharedDir) ;; esac
 	find_kept
 	confirm
 	leave

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict/addons"
+	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -60,7 +61,7 @@ func snapshotNames(c *cli.Context) (names []string) {
 	if err != nil {
 		return nil
 	}
-	list, _ := snapshotDir(cfg).List()
+	list, _ := store.OwnerOf(cfg).Located().List()
 	for _, e := range list {
 		names = append(names, e.Name)
 	}

@@ -123,7 +123,8 @@ func restoreSnapshot(c *cli.Context) error {
 	default:
 		opts.Confirm = func() error { return confirm(c, consequence) }
 	}
-	dir, fetchTo := snapshotDir(cfg), store.OwnerOf(cfg)
+	fetchTo := store.OwnerOf(cfg).Located()
+	dir := fetchTo.DirWith(opts.Source)
 	if opts.Drill { // it only reads the configured directory, which the original may share
 		fetchTo.Dir = snapshotDir(drill.Restrict(cfg))
 		if atomicfile.Exists(fetchTo.Dir.Path(opts.Source)) {

@@ -91,11 +91,10 @@ func eachSnapshot(c *cli.Context, cfg config.Config, do func(*store.Bucket, stri
 	return nil
 }
 
-// uploadSaved uploads a new snapshot. Without a bucket, it names the imported images that have no backup.
+// uploadSaved uploads a new snapshot, or completes it in a directory.
 func uploadSaved(c *cli.Context, cfg config.Config, e store.Entry) (store.Entry, error) {
 	if !cfg.S3.Enabled() {
-		warnOfImages(c, cfg)
-		return e, nil
+		return completeSaved(c, cfg, e)
 	}
 	if c.Bool("no-wait") {
 		fmt.Fprintln(c.App.ErrWriter, "note: the snapshot is not in the bucket yet: kelp uploads it in the background")
@@ -117,6 +116,27 @@ func uploadSaved(c *cli.Context, cfg config.Config, e store.Entry) (store.Entry,
 	return uploaded, uploaded.ImagesError()
 }
 
+// completeSaved adds the imported images to a snapshot in the directory of the cluster. For a snapshot elsewhere, it
+// names the images that have no backup.
+func completeSaved(c *cli.Context, cfg config.Config, e store.Entry) (store.Entry, error) {
+	owner := store.OwnerOf(cfg)
+	switch {
+	case !owner.Shares():
+		warnOfImages(c, cfg)
+		return e, nil
+	case e.Location != owner.Dir.Path(e.Name):
+		return e, hint.New(fmt.Sprintf("snapshot %s was saved only on this server's own disk, because %s is not mounted or does not respond", e.Name, owner.Dir),
+			"kelp status shows what to do")
+	case c.Bool("no-wait"):
+		return e, nil
+	}
+	e, err := owner.Complete(c.Context, e, progressTo(c.App.ErrWriter))
+	if err != nil {
+		return e, hint.Wrap(fmt.Errorf("snapshot %s was saved, but not all that a recovery needs: %w", e.Name, err), "kelp tries again by itself, and kelp status shows the result")
+	}
+	return e, e.ImagesError()
+}
+
 func warnOfImages(c *cli.Context, cfg config.Config) {
 	if !atomicfile.Exists(cfg.Paths().ImageStore) {
 		return
@@ -127,14 +147,14 @@ func warnOfImages(c *cli.Context, cfg config.Config) {
 	defer cancel()
 	names, _ := imagestore.Names(ctx, documents) // fails without a quorum, of which the user was warned
 	for _, name := range names {
-		fmt.Fprintf(c.App.ErrWriter, "warning: the imported image %s is left out, because there is no bucket\n", name)
+		fmt.Fprintf(c.App.ErrWriter, "warning: the imported image %s is left out, because the cluster has no bucket or directory for backups\n", name)
 	}
 }
 
-// verifyCopies checks what some snapshots have in the bucket.
+// verifyCopies checks what some snapshots have in the bucket, or else the imported images next to them.
 func verifyCopies(c *cli.Context, cfg config.Config, list []store.Entry) error {
 	if !cfg.S3.Enabled() {
-		return nil
+		return store.OwnerOf(cfg).VerifyImages(c.Context, list)
 	}
 	b, err := openBucket(c, cfg)
 	if err != nil { // a Secret cannot be read while kelp is stopped

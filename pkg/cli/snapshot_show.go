@@ -88,7 +88,8 @@ func withObjects(c *cli.Context, cfg config.Config, do func(*objects.Snapshot) e
 	defer stop()
 	c.Context = ctx
 	ring := backup.KeyringOf(cfg)
-	from := store.Places{Dir: snapshotDir(cfg), S3: configured.S3, Keys: ring, API: func() (kubernetes.Interface, error) { return apiClient(cfg) }}
+	dir := store.OwnerOf(cfg).Located().DirWith(c.Args().First())
+	from := store.Places{Dir: dir, S3: configured.S3, Keys: ring, API: func() (kubernetes.Interface, error) { return apiClient(cfg) }}
 	return from.WithFile(ctx, c.Args().First(), func(file string) error {
 		file, remove, err := restore.Convert(ctx, restore.TargetOf(cfg), file)
 		if err != nil {

@@ -22,12 +22,14 @@ import (
 type Stored struct {
 	// Dir is where this server saves snapshots, and backups of volumes unless there is a bucket.
 	Dir string `json:"directory,omitempty"`
+	// Shared is set if that is the directory of the cluster.
+	Shared bool `json:"shared,omitempty"`
 	// Risk says why that directory does not protect the data.
 	Risk store.Risk `json:"risk,omitempty"`
 	// Target describes the bucket, or is empty without one.
 	Target string       `json:"target,omitempty"`
 	Bucket *store.Proof `json:"bucket,omitempty"` // nil without one
-	// ImagesLeftOut are the imported images of a cluster without a bucket.
+	// ImagesLeftOut are the imported images of a cluster that has neither a bucket nor a directory.
 	ImagesLeftOut []string `json:"imagesLeftOut,omitempty"`
 }
 
@@ -35,14 +37,18 @@ type Stored struct {
 func getStored(ctx context.Context, cfg config.Config) (s Stored) {
 	if datastore.Kind(cfg) != config.DatastoreExternal { // that one has no snapshots
 		s.Dir = cfg.SnapshotDir()
+		s.Shared = cfg.Snapshots.Shared(cfg.S3) != ""
 	}
 	s.Target = describeBucket(cfg.S3)
 	documents := state.Open(cfg)
 	defer documents.Close()
-	if !cfg.S3.Enabled() {
+	switch {
+	case cfg.S3.Enabled():
+		if proof, err := store.ClusterProof(ctx, documents); err == nil {
+			s.Bucket = &proof
+		}
+	case !s.Shared:
 		s.ImagesLeftOut, _ = imagestore.Names(ctx, documents)
-	} else if proof, err := store.ClusterProof(ctx, documents); err == nil {
-		s.Bucket = &proof
 	}
 	return s
 }
@@ -64,6 +70,8 @@ func (s Stored) placeLine() string {
 		return s.Target
 	case s.Risk != "":
 		return s.Dir + "; they are " + s.Risk.Describe() + ": see kelp snapshot setup --help"
+	case s.Shared:
+		return "the directory " + s.Dir
 	case s.Dir != "":
 		return s.Dir + " on the server that saves them"
 	}
@@ -82,7 +90,7 @@ func (s Stored) print(t printable.Table, uploaded, now time.Time) {
 		if len(names) > maxImages {
 			text += fmt.Sprintf(" and %d more", len(names)-maxImages)
 		}
-		t.Row("images", "left out of snapshots, because there is no bucket: "+text)
+		t.Row("images", "left out of snapshots, because there is no bucket or directory: "+text)
 	}
 	if s.Bucket == nil {
 		return

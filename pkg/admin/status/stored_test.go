@@ -15,7 +15,7 @@ func TestStoredSaysOnlyWhatWasSeen(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	checked, read := now.Add(-5*time.Hour), now.Add(-240*time.Hour)
 	for want, s := range map[string]Stored{
-		"there is no bucket: shop:1":                                   {ImagesLeftOut: []string{"shop:1"}},
+		"there is no bucket or directory: shop:1":                      {ImagesLeftOut: []string{"shop:1"}},
 		"no snapshot is uploaded, nothing checked":                     {Bucket: &store.Proof{}},
 		"missing files 5h ago, all checked for damage in the last 10d": {Bucket: &store.Proof{Checked: checked, Read: read, Objects: 2}},
 		"backups go to  /var/x; they are on the same disk":             {Dir: "/var/x", Risk: store.SameDisk},

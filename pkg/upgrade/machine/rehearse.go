@@ -49,7 +49,7 @@ func (u *Upgrade) rehearse(ctx context.Context, r Request, candidate string, to 
 	}
 	u.Progress.Step("kelp " + to.Kelp + " accepts the configuration and the data")
 	if r.Unattended && saved != "" { // the new one has just proved that it opens
-		if err := store.OwnerOf(u.Config).PruneUpdates(saved); err != nil {
+		if err := store.OwnerOf(u.Config).Located().PruneUpdates(saved); err != nil {
 			u.Progress.Stepf("could not delete the snapshots of earlier updates: %v", err)
 		}
 	}

@@ -51,7 +51,7 @@ func (u *Upgrade) checkPreviousFormat() error {
 	if err != nil || !last.Succeeded || last.To != u.Running.Version || last.Snapshot == "" {
 		return nil
 	}
-	saved, _ := store.Dir(u.Config.SnapshotDir()).List() // a missing disk must not prevent a rollback
+	saved, _ := store.OwnerOf(u.Config).Located().List() // a missing disk must not prevent a rollback
 	for _, e := range saved {
 		if e.Name == last.Snapshot && e.Format > 0 && e.Format < datadir.Current {
 			return hint.New(fmt.Sprintf("kelp %s has format %d, and cannot open the data of format %d", last.From, e.Format, datadir.Current),

@@ -110,7 +110,7 @@ func (u *Upgrade) Prepare(ctx context.Context, r Request) (bootguard.Record, err
 	}
 	if err != nil {
 		if saved != "" {
-			err = errors.Join(err, store.Dir(u.Config.SnapshotDir()).Delete(saved))
+			err = errors.Join(err, store.OwnerOf(u.Config).Located().DirWith(saved).Delete(saved))
 		}
 		return bootguard.Record{}, err
 	}

@@ -129,7 +129,7 @@ func ownProblems(e evidence.Evidence) (list []finding.Finding) {
 
 // CheckPlace reports backups that would be lost with the data. The disk of the data is only a note, because
 // each new cluster has its snapshots there. It is a warning if other servers save elsewhere, because a server
-// that joins does not get their directory.
+// that joins does not get their setting snapshots.dir.
 func CheckPlace(e evidence.Evidence) (list []finding.Finding) {
 	if e.Datastore.External() {
 		return nil

@@ -20,5 +20,6 @@ func observeDisks(ctx context.Context, cfg config.Config, st *localapi.Status) [
 		return nil
 	}
 	cfg.Snapshots.Dir = ""
+	cfg.Snapshots.SharedDir = ""
 	return disks.Survey(ctx, cfg)
 }
