@@ -38,12 +38,18 @@ func ServerAddress(text string) (string, error) {
 }
 
 // ClusterSettings returns the values of the settings that all nodes share, by path and without
-// secrets.
+// secrets. They also record which settings are explicit.
 func (c Config) ClusterSettings() map[string][]string {
 	values := map[string][]string{}
 	for _, f := range fields {
-		if f.Scope == "cluster" && !f.Secret {
+		if f.Scope != "cluster" || f.Secret {
+			continue
+		}
+		if f.isExplicit(c) || !f.isStoredOnlyIfExplicit() {
 			values[f.Path] = f.plain(c)
+		}
+		if f.isExplicit(c) {
+			listExplicit(values, f.Path, true)
 		}
 	}
 	return values
@@ -53,39 +59,43 @@ func (c Config) ClusterSettings() map[string][]string {
 // different value that was set on this machine is an error. Settings that this version does not
 // know are ignored.
 func (c Config) WithClusterSettings(values map[string][]string, origins Origins) (Config, error) {
+	if len(values) == 0 {
+		return c, nil
+	}
 	var problems []error
 	for _, f := range fields {
-		texts, found := values[f.Path]
-		if f.Scope != "cluster" || f.Secret || !found {
+		_, found := values[f.Path]
+		hasValue := found || f.isStoredOnlyIfExplicit()
+		if f.Scope != "cluster" || f.Secret || !hasValue {
 			continue
 		}
+		texts, explicit := f.inCluster(values, c)
 		v, err := f.clusterValue(texts)
 		if err != nil {
 			problems = append(problems, fmt.Errorf("cluster setting %s: %w", f.Path, err))
 			continue
 		}
-		if origin, set := origins[f.Path]; set && !origin.Computed && f.contradicts(f.plain(c), texts) {
+		if origin, set := origins[f.Path]; set && !origin.Computed && f.contradicts(f.plain(c), texts, explicit) {
 			problems = append(problems, fmt.Errorf("%s: %s differs from the cluster's value %s; remove the setting",
 				origins.location(f.Path), strings.Join(f.plain(c), ","), strings.Join(texts, ",")))
 			continue
 		}
+		isSetHere := f.isExplicit(c) && slices.Equal(f.plain(c), texts)
 		f.value(&c).Set(v)
+		f.setExplicit(&c, explicit || isSetHere)
 	}
 	return c, errors.Join(problems...)
 }
 
-// formerDefaults are the defaults that cluster settings had in earlier releases.
-var formerDefaults = map[string][]string{"volumes.keepDeleted": {"24h"}}
-
 // contradicts reports whether the value of a machine is an error in a cluster with another value. A machine
 // may repeat a former default: the upgrade that changes the default must not make its configuration invalid.
-func (f Field) contradicts(own, cluster []string) bool {
+func (f Field) contradicts(own, cluster []string, explicit bool) bool {
 	if slices.Equal(own, cluster) {
 		return false
 	}
 	former, hasChanged := formerDefaults[f.Path]
 	repeatsFormerDefault := hasChanged && slices.Equal(own, former)
-	clusterUsesDefault := slices.Equal(cluster, f.plain(Default()))
+	clusterUsesDefault := !explicit && slices.Equal(cluster, f.plain(Default()))
 	return !repeatsFormerDefault || !clusterUsesDefault
 }
 

@@ -103,6 +103,9 @@ type Config struct {
 
 	// Additional arguments for Kubernetes components and etcd, as NAME=VALUE or --NAME=VALUE.
 	Args Args `yaml:"args"`
+
+	// Repeated is no setting: it records which were set to their default. Read it through Explicit.
+	Repeated Explicit `yaml:"-" json:"-"`
 }
 
 // Log configures logging.

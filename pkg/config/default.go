@@ -25,7 +25,7 @@ func Default() Config {
 		Datastore: Datastore{Kind: DatastoreAuto, VoterGrace: Duration(5 * time.Minute)},
 		Snapshots: Snapshots{
 			Schedule: "0 */6 * * *", Jitter: Duration(5 * time.Minute), Retain: 20, MaxAge: Duration(30 * 24 * time.Hour), Name: "kelp", Compress: true,
-			CheckDataEvery: Period(30 * 24 * time.Hour),
+			KeepDaily: 14, CheckDataEvery: Period(30 * 24 * time.Hour), Volumes: true,
 		},
 		S3: S3{
 			Endpoint:     "s3.amazonaws.com",

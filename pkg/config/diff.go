@@ -25,11 +25,14 @@ type Change struct {
 }
 
 // Diff returns the differences between two completed configurations, in the order of the struct.
-// Values that Complete computed on both sides are left out: the user did not change them.
+// Values that Complete computed on both sides are left out: the user did not change them. A setting
+// also differs if only one side is explicit.
 func Diff(old Config, was Origins, now Config, origins Origins) []Change {
 	var changes []Change
 	for _, f := range fields {
-		if slices.Equal(f.plain(old), f.plain(now)) || was[f.Path].Computed && origins[f.Path].Computed {
+		isSame := slices.Equal(f.plain(old), f.plain(now)) && f.isExplicit(old) == f.isExplicit(now)
+		isComputed := was[f.Path].Computed && origins[f.Path].Computed
+		if isSame || isComputed {
 			continue
 		}
 		changes = append(changes, Change{
@@ -62,6 +65,7 @@ func (c Config) Merge(from Config, paths []string) Config {
 	for _, f := range fields {
 		if slices.Contains(paths, f.Path) {
 			f.value(&c).Set(f.value(&from)) // lists are shared, and read-only
+			f.setExplicit(&c, f.isExplicit(from))
 		}
 	}
 	return c

@@ -75,6 +75,9 @@ func walk() (leaves []Field, groups []Section) {
 	visit = func(t reflect.Type, prefix string, position []int) {
 		for i := range t.NumField() {
 			sf := t.Field(i)
+			if sf.Tag.Get("yaml") == "-" {
+				continue
+			}
 			path := prefix + sf.Tag.Get("yaml")
 			at := append(append([]int(nil), position...), i)
 			flag := sf.Tag.Get("flag")

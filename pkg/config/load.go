@@ -52,6 +52,10 @@ func Load(opts LoadOptions) (Config, Origins, error) {
 	}
 	errs = append(errs, loadEnv(opts.Env, &cfg, origins), loadFlags(opts.Flags, &cfg, origins), origins.applyK3s(&cfg))
 	origins.noteIgnoredVariables(opts.Env, cfg)
+	for _, f := range fields {
+		_, set := origins[f.Path]
+		f.setExplicit(&cfg, set)
+	}
 	return cfg, origins, errors.Join(errs...)
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
@@ -189,9 +190,14 @@ func clusterSettings(ctx context.Context, from records.Source, configured map[st
 	}
 	for _, kv := range res.Kvs {
 		// A damaged document must not prevent snapshots.
-		if stored, err := backup.DecodeDocument[map[string][]string](kv); err == nil {
-			maps.Copy(settings, stored)
+		stored, err := backup.DecodeDocument[map[string][]string](kv)
+		if err != nil {
+			continue
 		}
+		for _, f := range config.Fields() {
+			f.CopyClusterSetting(settings, stored)
+		}
+		maps.Copy(settings, stored) // also those that only a newer server knows
 	}
 	return settings, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
@@ -63,8 +64,12 @@ func Sync(ctx context.Context, cfg config.Config, documents *state.Store, own *l
 	case err != nil:
 		return err
 	case known.Joined():
-		return state.Watch(ctx, documents, document, func(_ context.Context, cluster map[string][]string) error {
-			return store(cfg, cluster)
+		return state.Watch(ctx, documents, document, func(ctx context.Context, cluster map[string][]string) error {
+			if err := store(cfg, cluster); err != nil {
+				return err
+			}
+			current, _, _ := own.Peek()
+			return confirm(ctx, documents, cluster, current)
 		})
 	case cfg.Datastore.Endpoint != "":
 		<-ctx.Done()
@@ -85,11 +90,23 @@ func Sync(ctx context.Context, cfg config.Config, documents *state.Store, own *l
 	}
 }
 
+// confirm tells the other servers that a person has set a value on this one. In the settings of an earlier
+// format, they would take it for the default of that time.
+func confirm(ctx context.Context, documents *state.Store, cluster, own map[string][]string) error {
+	if !config.ConfirmClusterSettings(maps.Clone(cluster), own) {
+		return nil
+	}
+	return state.Update(ctx, documents, document, func(current *map[string][]string) error {
+		config.ConfirmClusterSettings(*current, own)
+		return nil
+	})
+}
+
 // store writes changed settings of the cluster to this machine's disk, where its configuration
 // reads them.
 func store(cfg config.Config, cluster map[string][]string) error {
 	return membership.Update(cfg.Paths(), func(c *membership.Cluster) error {
-		if !c.Joined() {
+		if !c.Joined() || len(cluster) == 0 {
 			return nil
 		}
 		next, _, err := merge(c.Settings, cluster, cfg)
@@ -100,14 +117,14 @@ func store(cfg config.Config, cluster map[string][]string) error {
 	})
 }
 
-// merge returns the settings with changes, and the configuration that results. It ignores changes
+// merge returns the settings with those of the cluster, and the configuration that results. It ignores changes
 // of settings that can never change. It returns an error if this server could not start with the
 // result.
-func merge(settings, changes map[string][]string, cfg config.Config) (map[string][]string, config.Config, error) {
+func merge(settings, cluster map[string][]string, cfg config.Config) (map[string][]string, config.Config, error) {
 	next := maps.Clone(settings)
 	for _, f := range config.Fields() {
-		if values, changed := changes[f.Path]; changed && f.Scope == "cluster" && f.Change != config.Never {
-			next[f.Path] = values
+		if f.Scope == "cluster" && f.Change != config.Never {
+			f.CopyClusterSetting(next, cluster)
 		}
 	}
 	completed, err := Complete(cfg, next, nil)
@@ -115,6 +132,11 @@ func merge(settings, changes map[string][]string, cfg config.Config) (map[string
 		return nil, cfg, fmt.Errorf("apply the cluster's settings: %w", err)
 	}
 	return next, completed, nil
+}
+
+// unset returns the configuration without its values for the changed settings.
+func unset(cfg config.Config, changes map[string][]string) config.Config {
+	return cfg.Merge(config.Default(), slices.Collect(maps.Keys(changes)))
 }
 
 // changePlain changes settings that are not secret.
@@ -126,17 +148,19 @@ func changePlain(ctx context.Context, cfg config.Config, documents *state.Store,
 	case !known.Joined():
 		return errors.New("this server's configuration file sets the cluster's settings: change them there")
 	}
-	_, completed, err := merge(known.Settings, changes, cfg)
+	_, completed, err := merge(known.Settings, config.ChangeClusterSettings(known.Settings, changes), unset(cfg, changes))
 	if err != nil {
 		return err
 	}
 	values := completed.ClusterSettings()
 	return state.Update(ctx, documents, document, func(current *map[string][]string) error {
-		if *current == nil {
-			*current = map[string][]string{}
+		if len(*current) == 0 {
+			*current = maps.Clone(known.Settings)
 		}
-		for path := range changes {
-			(*current)[path] = values[path]
+		for _, f := range config.Fields() {
+			if _, changed := changes[f.Path]; changed {
+				f.CopyClusterSetting(*current, values)
+			}
 		}
 		return nil
 	})

@@ -47,6 +47,9 @@ func addHelp(help map[string]string, structs map[string]*ast.StructType, name, p
 		if err != nil {
 			return fmt.Errorf("read tag of %s.%s: %w", name, f.Names[0].Name, err)
 		}
+		if reflect.StructTag(tag).Get("yaml") == "-" {
+			continue
+		}
 		path := prefix + reflect.StructTag(tag).Get("yaml")
 		help[path] = strings.Join(strings.Fields(f.Doc.Text()), " ")
 		if help[path] == "" {
