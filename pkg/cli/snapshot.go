@@ -36,19 +36,20 @@ func snapshotCommand() *cli.Command {
 			snapshotSetupCommand(),
 			{
 				Name: "save", Usage: "Save and verify a snapshot",
-				Description: `The snapshot is kept until you delete it. With a bucket, the command uploads it with the imported
-images, and fails if it cannot. kelp also saves scheduled snapshots: see the settings below
-"snapshots" in the configuration.
+				Description: `The snapshot includes the data of all volumes, unless snapshots.volumes is false, and is kept until
+you delete it. With a bucket, the command uploads it with the imported images, and fails if it
+cannot. kelp also saves scheduled snapshots: see the settings below "snapshots" in the
+configuration.
 
 Examples:
   # Save a snapshot before a change
   kelp snapshot save --name before-change
 
-  # Save a snapshot with the data of all volumes
-  kelp snapshot save --volumes`,
+  # Save only the datastore
+  kelp snapshot save --volumes=false`,
 				Flags: withConfigFlags(
 					&cli.StringFlag{Name: "name", Usage: "Prefix of the snapshot's name", DefaultText: "on-demand"},
-					&cli.BoolFlag{Name: "volumes", Usage: "Add the data of all local-path volumes", DisableDefaultText: true},
+					&cli.BoolFlag{Name: "volumes", Usage: "Add the data of all local-path volumes", DefaultText: "snapshots.volumes"},
 					&cli.BoolFlag{Name: "no-wait", Usage: "Leave the upload to the running server", DisableDefaultText: true},
 					outputFlag("table", "json")),
 				Action: loading(loadForSnapshots, saveSnapshot),
@@ -139,17 +140,19 @@ func saveSnapshot(c *cli.Context, cfg config.Config) error {
 		return fmt.Errorf("name %q is invalid: use lower-case letters, digits and dashes", name)
 	}
 	_, err := localapi.Ask(c.Context, cfg.Paths().StatusSocket)
-	if errors.Is(err, localapi.ErrNotRunning) && cfg.Datastore.Endpoint == "" { // an external etcd responds without kelp
+	isStopped := errors.Is(err, localapi.ErrNotRunning)
+	if isStopped && cfg.Datastore.Endpoint == "" { // an external etcd responds without kelp
 		return hint.Wrap(fmt.Errorf("save snapshot: %w", err), "start it, or find out why it does not start: kelp doctor")
 	}
 	lowerPriority(c.Context)
 	warn := func(reason error) {
-		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes\n", reason)
+		fmt.Fprintf(c.App.ErrWriter, "warning: %v: saving the data of this server, which can lack the newest writes, and no volumes\n", reason)
 	}
 	from := save.SourceOf(cfg)
 	from.ConfigFile = configFile(c)
 	e, err := save.Live(c.Context, from, save.Request{
-		Name: name, Reason: store.OnDemand, WithoutQuorum: warn, Volumes: c.Bool("volumes"), Progress: progressTo(c.App.ErrWriter),
+		Name: name, Reason: store.OnDemand, WithoutQuorum: warn, Progress: progressTo(c.App.ErrWriter),
+		Volumes: wantsVolumes(c, from, isStopped), VolumesBySetting: !c.Bool("volumes"),
 	})
 	if err != nil {
 		return err
@@ -163,6 +166,24 @@ func saveSnapshot(c *cli.Context, cfg config.Config) error {
 		return cmp.Or(printJSON(c.App.Writer, e), errors.Join(checkVolumesSaved(c, e), uploadErr))
 	}
 	return cmp.Or(printEntry(c.App.Writer, e), errors.Join(checkVolumesSaved(c, e), uploadErr))
+}
+
+// wantsVolumes reports whether a snapshot includes the volumes: by the flag, or else by the cluster's setting.
+func wantsVolumes(c *cli.Context, from save.Source, isStopped bool) bool {
+	if c.IsSet("volumes") {
+		return c.Bool("volumes")
+	}
+	if c.IsSet("snapshot-volumes") {
+		return from.Snapshots.Volumes
+	}
+	wanted, err := save.VolumesBySetting(c.Context, from)
+	if wanted && isStopped {
+		wanted, err = false, localapi.ErrNotRunning
+	}
+	if err != nil {
+		fmt.Fprintf(c.App.ErrWriter, "warning: the snapshot leaves out the volumes: %v\n", err)
+	}
+	return wanted
 }
 
 func printEntry(w io.Writer, e store.Entry) error {

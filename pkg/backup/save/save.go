@@ -37,6 +37,9 @@ type Request struct {
 	// Volumes adds the data of all volumes. Progress reports their steps, and may be nil.
 	Volumes  bool
 	Progress progress.Func
+	// VolumesBySetting is set if the command has not asked for the volumes. A snapshot without a quorum then leaves
+	// them out, and is complete.
+	VolumesBySetting bool
 
 	started        time.Time     // is in the name
 	volumesTimeout time.Duration // 0 for none
@@ -67,6 +70,9 @@ func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
 		return store.Entry{}, fmt.Errorf("save snapshot: %w", err)
 	}
 	defer client.Close()
+	if local && r.VolumesBySetting {
+		r.Volumes = false
+	}
 	r.local, r.started = local, time.Now()
 	if r.Volumes {
 		r.volumes, r.lacking = saveVolumes(ctx, from, r)

@@ -27,14 +27,13 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	var spec string
 	var due time.Time
 	var retry retries
-	var keys rotations
-	keys.happened(s.source().Owner)
 	defer s.endSchedule(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	watching.Go(func() { s.watchSchedule(ctx) })
+	watching.Go(func() { s.followRotations(ctx, c) })
 	return poll.Loop{Every: checkInterval, Changed: s.wakeRun}.Run(ctx, func(ctx context.Context) error {
 		settings := s.Settings()
 		schedule, err := cron.ParseStandard(settings.Schedule)
@@ -48,9 +47,6 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		case spec != settings.Schedule:
 			spec = settings.Schedule
 			due = s.firstDue(schedule)
-		}
-		if keys.happened(s.source().Owner) {
-			due = s.now()
 		}
 		// If the clock was set back, the next snapshot must not wait for the old time.
 		next := s.withJitter(schedule.Next(s.now()))
@@ -100,8 +96,12 @@ func (s *Scheduler) withJitter(at time.Time) time.Time {
 
 // saveScheduled saves a snapshot, and reports the result in the log and as an event.
 func (s *Scheduler) saveScheduled(ctx context.Context, c *apiClient) error {
-	started, from := s.now(), s.source()
-	r := Request{Name: from.Snapshots.Name, Reason: store.Scheduled, Volumes: from.Snapshots.Volumes, volumesTimeout: saveTimeout}
+	return s.saveScheduledOf(ctx, c, s.source())
+}
+
+func (s *Scheduler) saveScheduledOf(ctx context.Context, c *apiClient, from Source) error {
+	started := s.now()
+	r := Request{Name: from.Snapshots.Name, Reason: store.Scheduled, Volumes: scheduledVolumes(ctx, from, c.kube), volumesTimeout: saveTimeout}
 	// A volume that takes days must not stop the snapshots of the datastore.
 	if schedule, err := cron.ParseStandard(from.Snapshots.Schedule); err == nil {
 		r.volumesTimeout = max(saveTimeout, schedule.Next(started).Sub(started))
