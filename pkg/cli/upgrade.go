@@ -16,6 +16,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
+	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/server"
@@ -251,5 +252,23 @@ func rehearse(c *cli.Context) error {
 	if r.Role == "agent" {
 		return agent.Rehearse(c.Context, cfg)
 	}
-	return server.Rehearse(c.Context, cfg, r.Snapshot)
+	if err := server.Rehearse(c.Context, cfg, r.Snapshot); err != nil {
+		return err
+	}
+	if text := server.DescribeNewUploads(c.Context, cfg); text != "" {
+		tellCaller(c, text)
+	}
+	return nil
+}
+
+// tellCaller prints a line of a rehearsal where the person sees it. The kelp upgrade of format 7 discards the output
+// of a rehearsal that succeeds.
+func tellCaller(c *cli.Context, text string) {
+	stderr, err := process.ParentStderr()
+	if err != nil {
+		fmt.Fprintln(c.App.Writer, text)
+		return
+	}
+	defer stderr.Close()
+	fmt.Fprintln(stderr, text)
 }
