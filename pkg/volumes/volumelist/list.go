@@ -32,8 +32,12 @@ type Status struct {
 	Last     *volumes.Backup `json:"lastBackup,omitempty"`
 	// Backups are the backups in repositories without a problem, the newest first.
 	Backups []volumes.Backup `json:"-"`
+	// Usable are those of them whose freeze has not failed, with their repositories.
+	Usable []repository.Stored `json:"-"`
 	// Omitted is why kelp does not back up this kind of volume, or "". Then it has no node.
 	Omitted string `json:"omitted,omitempty"`
+	// Includable is set for an omitted volume that an annotation would include.
+	Includable bool `json:"-"`
 	// Missing is set by Measure if the node lacks the data, and Unmeasured if it has not answered.
 	Missing    string `json:"missing,omitempty"`
 	Unmeasured bool   `json:"unmeasured,omitempty"`
@@ -89,6 +93,7 @@ func (c Lister) List(ctx context.Context, cfg config.Snapshots) ([]Status, error
 		return nil, err
 	}
 	h := history{now: time.Now(), config: cfg, operations: found.Operations, newest: map[string]repository.Stored{}}
+	h.begun = firstScheduled(found.Facts.Repositories)
 	if h.sets, err = c.Sets(ctx); err != nil {
 		return nil, err
 	}
@@ -96,7 +101,10 @@ func (c Lister) List(ctx context.Context, cfg config.Snapshots) ([]Status, error
 	gone := map[string]bool{}
 	for _, v := range found.Bound {
 		if reason := v.Omitted(); reason != "" {
-			list = append(list, Status{Claim: v.Name(), Volume: v.PV.Name, Requested: v.Shape().Bytes, Used: -1, Excluded: !v.Wanted(), Omitted: reason})
+			list = append(list, Status{
+				Claim: v.Name(), Volume: v.PV.Name, Requested: v.Shape().Bytes, Used: -1, Excluded: !v.Wanted(),
+				Omitted: reason, Includable: volumedir.IsStatic(v.PV),
+			})
 			continue
 		}
 		if _, known := gone[v.Node()]; !known {
@@ -115,6 +123,7 @@ func (c Lister) List(ctx context.Context, cfg config.Snapshots) ([]Status, error
 				s.Backups = append(s.Backups, b.Backup)
 			}
 		}
+		s.Usable = usable(backups)
 		s.Lost = gone[v.Node()]
 		elsewhere, err := c.usedElsewhere(ctx, v)
 		if err != nil {
@@ -126,10 +135,28 @@ func (c Lister) List(ctx context.Context, cfg config.Snapshots) ([]Status, error
 	return list, c.addStandbys(ctx, list, found.Bound)
 }
 
+func usable(backups []repository.Stored) []repository.Stored {
+	return slices.DeleteFunc(slices.Clone(backups), func(b repository.Stored) bool { return b.Repository.Problem != "" || b.FreezeFailed() })
+}
+
+// firstScheduled returns the time of the oldest scheduled backup of any volume, or zero.
+func firstScheduled(all map[string]repository.Record) (first time.Time) {
+	for _, r := range all {
+		for _, b := range r.Backups {
+			isFirst := first.IsZero() || b.Time.Before(first)
+			if b.Scheduled && isFirst {
+				first = b.Time
+			}
+		}
+	}
+	return first
+}
+
 // history is what the cluster state says about volumes.
 type history struct {
 	now        time.Time
 	config     config.Snapshots
+	begun      time.Time // the first scheduled backup; before it, none was due
 	sets       []volumes.Set
 	operations map[string]operation.Operation
 	newest     map[string]repository.Stored // by volume
@@ -177,7 +204,13 @@ func (h history) unprotected(v volumes.Volume) string {
 		return "its repository is damaged: " + last.Repository.Problem
 	}
 	schedule, err := cron.ParseStandard(h.config.Schedule)
-	if err != nil || !h.config.Volumes || h.config.Disable || h.now.Before(schedule.Next(schedule.Next(since)).Add(time.Duration(h.config.Jitter))) {
+	if err != nil || !h.config.Volumes || h.config.Disable || h.begun.IsZero() {
+		return ""
+	}
+	if h.begun.After(since) && !h.fromWrongClock(h.begun) {
+		since = h.begun
+	}
+	if h.now.Before(schedule.Next(schedule.Next(since)).Add(time.Duration(h.config.Jitter))) {
 		return ""
 	}
 	if !found {
