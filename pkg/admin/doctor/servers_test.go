@@ -111,7 +111,7 @@ func TestAllServersConcludeTheSame(t *testing.T) {
 				continue
 			}
 			own := seenFrom(e, server)
-			line := status.Of(own).Conclusion()
+			line, _, _ := strings.Cut(status.Of(own).Conclusion(), "; unprotected: ")
 			report := Diagnose(own)
 			alerts, hasError := alertsOf(own)
 			said := fmt.Sprint(line, alerts, report.Count(finding.Problem) > 0)

@@ -12,7 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
-	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
@@ -31,10 +31,10 @@ func TestClusterWithDataGetsNotesAboutAlertsAndBackups(t *testing.T) {
 	expect("without data")
 	e.Cluster.Claims = []corev1.PersistentVolumeClaim{{Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound}}}
 	e.Volumes.List = []volumelist.Status{{Claim: "shop/data"}}
-	expect("with data", "no alerts", "no volume has a backup")
+	expect("with data", "no alerts", "shop/data without a backup")
 	e.Status.Components[0].Note = ""
-	e.Volumes.List[0].Last = &volumes.Backup{}
-	expect("with alerts and a local backup", "there is no bucket")
-	e.Config.S3.Bucket = "backups"
+	e.Volumes.List[0].Usable = []repository.Stored{{}}
+	expect("with alerts and a local backup", "shop/data without a copy on another machine")
+	e.Volumes.List[0].Usable[0].Repository.Location.Path = "s3://backups"
 	expect("with a bucket")
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -30,10 +29,6 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 		t.Row("volume backups", "could not be checked: "+c.Volumes.Unknown)
 	case c.Volumes.Total > 0:
 		t.Row("volume backups", c.Volumes.line())
-	case known && a.Claims.Total > 0 && c.Datastore.Kind == config.DatastoreExternal: // it has no snapshots
-		t.Row("volume backups", "none: see kelp volume backup --help")
-	case known && a.Claims.Total > 0:
-		t.Row("volume backups", "none: see kelp snapshot setup --help")
 	}
 	if c.Volumes.Running != "" {
 		t.Row("", "a backup is running: "+c.Volumes.Running)
@@ -91,8 +86,14 @@ func (c Cluster) printSnapshots(t printable.Table, now time.Time) {
 			t.Row("", v.Findings[len(v.Findings)-1].Cause)
 		}
 	}
+	if line := c.History.line(now); line != "" {
+		t.Row("backup history", line)
+	}
 	if c.Drill == nil {
 		c.Stored.print(t, c.Snapshots.Uploaded, now)
+	}
+	if c.NoSecondCopy {
+		t.Row("second copy", "there is no second copy, because only one server can run pods: see kelp snapshot setup --help")
 	}
 }
 

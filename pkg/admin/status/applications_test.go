@@ -6,18 +6,16 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/config"
 )
 
 func TestStatusStartsWithApplications(t *testing.T) {
 	t.Parallel()
 	for want, a := range map[string]verdict.Applications{
 		"problems  sites and workloads were not checked: timeout\ncluster ": {Unknown: "timeout"},
-		`sites           1 of 2 ready, 1 not ready: shop/web; see kelp ingress list
-workloads       none
-volumes         1 of 1 bound
-volume backups  none: see kelp snapshot setup --help
-problems        1 in applications: run kelp doctor
+		`sites      1 of 2 ready, 1 not ready: shop/web; see kelp ingress list
+workloads  none
+volumes    1 of 1 bound
+problems   1 in applications: run kelp doctor
 cluster `: {Sites: verdict.Tally{Total: 2, NotReady: []string{"shop/web"}}, Claims: verdict.Tally{Total: 1}, Problems: 1},
 	} {
 		var out strings.Builder
@@ -65,18 +63,5 @@ func TestStatusNamesHostsServicesAndPartsOfTheCluster(t *testing.T) {
 	}
 	if got := c.Applications.Sites.NotReady[0]; got != "git/web" {
 		t.Errorf("JSON names the site %q", got)
-	}
-}
-
-func TestExternalDatastoreIsNotSentToTheSetupOfSnapshots(t *testing.T) {
-	t.Parallel()
-	c := Cluster{
-		Datastore:    Datastore{Kind: config.DatastoreExternal},
-		Applications: &verdict.Applications{Claims: verdict.Tally{Total: 1}},
-		Nodes:        []Node{{}},
-	}
-	var out strings.Builder
-	if err := c.Print(&out, noon); err != nil || !strings.Contains(out.String(), "none: see kelp volume backup --help") {
-		t.Errorf("got %v and\n%s", err, &out)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -36,6 +37,12 @@ type Cluster struct {
 	Stored      Stored      `json:"stored,omitzero"`
 	Upgrade     Upgrade     `json:"upgrade,omitzero"` // the newest upgrade of the cluster
 	Restart     Restart     `json:"restart,omitzero"` // the newest restart or reboot of nodes
+	// History is empty without backups.
+	History History `json:"backupHistory,omitzero"`
+	// Unprotected is what the last line names.
+	Unprotected backups.Unprotected `json:"unprotected,omitzero"`
+	// NoSecondCopy is set if there is neither a bucket nor a directory, and only one server can run pods.
+	NoSecondCopy bool `json:"noSecondCopy,omitempty"`
 	// Updates is empty while they are not set up.
 	Updates updates.Summary `json:"updates,omitzero"`
 	// Applications is nil on agents, and without the API.

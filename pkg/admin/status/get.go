@@ -9,6 +9,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
@@ -34,6 +35,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 		trash   Trash
 		planned updates.Summary
 		host    []finding.Finding
+		noSheet bool
 		running sync.WaitGroup
 	)
 	noAPI := apiProblem(machine.Components)
@@ -44,20 +46,26 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	}
 	if server && noAPI == "" {
 		running.Go(func() { stored = getStored(limited, cfg) })
+		running.Go(func() { noSheet = evidence.ObserveSheet(limited, cfg) })
 		running.Go(func() { trash = getTrash(limited, cfg) })
 		running.Go(func() { planned = getUpdates(limited, cfg) })
 	}
 	e := judge.Collect(ctx, cfg, evidence.Scope{Timeout: timeout, NoAPI: noAPI})
 	e.Status = &machine
 	e.Certificates, e.CertificatesErr = evidence.ListCertificates(cfg, server)
+	e.MeasureStandbys(ctx)
 	running.Wait()
 	e.Host = host
+	e.LacksSheet = noSheet
 	if !server { // a server has asked its own process for these
 		e.Machines.List = []evidence.Machine{{Name: cfg.Node.Name, Report: evidence.Report{Problems: nodes.SurveyProcess(e)}}}
 	}
 	c := Of(e)
 	c.addUsage(ctx, cfg)
 	c.Drill = drill
+	if drill != nil { // its data is a copy
+		c.Unprotected = backups.Unprotected{}
+	}
 	c.Stored = stored
 	c.Trash = trash
 	c.Updates = planned
@@ -80,10 +88,14 @@ func Of(e evidence.Evidence) Cluster {
 	c.Certificate = nextExpiry(e.Certificates, e.Now)
 	c.Floating = e.Floating
 	c.Volumes.Unknown = e.Volumes.Err
-	if e.Volumes.InUse {
+	c.Unprotected = backups.FindUnprotected(e)
+	if len(e.Volumes.List) > 0 {
 		c.Volumes = countVolumes(e.Volumes.List)
 		c.Volumes.Running = e.Volumes.Running
+		c.Volumes.Without = c.Unprotected.NoBackup
 	}
+	c.History = historyOf(e.Cluster.Snapshots, e.Volumes.List)
+	c.NoSecondCopy = backups.LacksSecondCopy(e)
 	if e.Status != nil {
 		c.version = e.Status.Version
 		c.own = c.ownProblems(e.Config.Node.Name, e.Status.Problems)
@@ -104,6 +116,9 @@ func machinesOf(e evidence.Evidence, verdicts verdict.List) Cluster {
 func (c Cluster) Conclusion() string {
 	if c.agent && c.Verdicts.Concerns() == "" {
 		return "this agent works; for the cluster, run kelp status on a server"
+	}
+	if unprotected := c.Unprotected.String(); unprotected != "" {
+		return c.Verdicts.Conclusion() + "; unprotected: " + unprotected
 	}
 	return c.Verdicts.Conclusion()
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
-// Volumes counts the volumes of a cluster that backs them up.
+// Volumes counts the volumes of a cluster, and their backups.
 type Volumes struct {
 	// Checked and DataChecked are the oldest checks of the structure and of all data of their backups.
 	Checked     time.Time `json:"checked,omitzero"`
@@ -34,11 +34,8 @@ func countVolumes(list []volumelist.Status) Volumes {
 	v := Volumes{Total: len(list)}
 	v.Checked, v.DataChecked = volumelist.OldestChecks(list)
 	for _, s := range list {
-		if s.Last == nil && !s.Excluded {
-			v.Without = append(v.Without, s.Claim)
-		}
 		for count, applies := range map[*int]bool{
-			&v.BackedUp: s.Last != nil, &v.Unprotected: s.Unprotected != "", &v.Oversized: s.Oversized(), &v.Busy: s.Operation != "", &v.Lost: s.Lost && s.Operation == "",
+			&v.BackedUp: len(s.Usable) > 0, &v.Unprotected: s.Unprotected != "", &v.Oversized: s.Oversized(), &v.Busy: s.Operation != "", &v.Lost: s.Lost && s.Operation == "",
 			&v.NotConsistent: s.Last != nil && s.Last.NotConsistent != "",
 		} {
 			if applies {
@@ -49,16 +46,11 @@ func countVolumes(list []volumelist.Status) Volumes {
 	return v
 }
 
-// maxNamed is how many claims fit into the line.
+// maxNamed is how many names fit into a line.
 const maxNamed = 3
 
 func (v Volumes) line() string {
 	parts := []string{fmt.Sprintf("%d of %d have a backup", v.BackedUp, v.Total)}
-	if len(v.Without) > maxNamed {
-		parts = append(parts, fmt.Sprintf("none for %s and %d more", strings.Join(v.Without[:maxNamed], ", "), len(v.Without)-maxNamed))
-	} else if len(v.Without) > 0 {
-		parts = append(parts, "none for "+strings.Join(v.Without, ", "))
-	}
 	add := func(count int, text string) {
 		if count > 0 {
 			parts = append(parts, fmt.Sprint(count, " ", text))

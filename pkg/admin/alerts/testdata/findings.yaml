@@ -2056,10 +2056,10 @@
   - set snapshots.dir to a directory on another disk, or configure a bucket
 - level: note
   subject: snapshots
-  text: the cluster has data in volumes, but kelp knows of no backup outside its machines
-  cause: there is no bucket
+  text: the cluster has unprotected data
+  cause: shop/new without a backup; shop/data without a copy on another machine
   next:
-  - 'to back up to a bucket: kelp snapshot setup'
+  - 'to back up to a bucket or another machine, and get a recovery sheet: kelp snapshot setup'
 - level: unknown
   subject: snapshots
   text: the first snapshot is not due yet, so none was uploaded to the bucket

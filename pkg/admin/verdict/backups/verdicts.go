@@ -41,11 +41,11 @@ func Judge(e evidence.Evidence, reported []finding.Finding) (list verdict.List) 
 	}
 	list = append(list, judgeSnapshots(e, snapshots))
 	for _, s := range e.Volumes.List {
-		list = append(list, judgeClaim(s, byClaim[s.Claim]))
+		list = append(list, judgeClaim(s, byClaim[s.Claim], checkOmitted(e, s)))
 		delete(byClaim, s.Claim)
 	}
 	for _, claim := range slices.Sorted(maps.Keys(byClaim)) { // backups outlast their claims
-		list = append(list, judgeClaim(volumelist.Status{Claim: claim}, byClaim[claim]))
+		list = append(list, judgeClaim(volumelist.Status{Claim: claim}, byClaim[claim], nil))
 	}
 	return list
 }
@@ -70,15 +70,19 @@ func judgeSnapshots(e evidence.Evidence, v verdict.Verdict) verdict.Verdict {
 	return v
 }
 
-func judgeClaim(s volumelist.Status, reported []finding.Finding) verdict.Verdict {
+func judgeClaim(s volumelist.Status, reported, omitted []finding.Finding) verdict.Verdict {
 	v := verdict.Verdict{Category: verdict.Backup, Kind: "PersistentVolumeClaim", Findings: reported, Summary: "with backup problems"}
 	v.Namespace, v.Name, _ = strings.Cut(s.Claim, "/")
 	if s.Unprotected != "" && !hasCode(reported, health.VolumeBackupFailed, health.VolumeBackupDamaged) { // the leader is late, or hangs
 		f := finding.NewWarning(finding.SubjectVolumes, "the volume of "+s.Claim+" has no recent backup", s.Unprotected, "kelp doctor")
 		v.Findings = append(v.Findings, finding.Merge(health.VolumeBackupFailed, s.Claim, f)...)
 	}
+	forgotten := finding.Merge(health.VolumeBackupFailed, s.Claim, omitted...)
+	v.Findings = append(v.Findings, forgotten...)
 	v.State = verdict.StateOf(v.Findings)
 	switch {
+	case len(forgotten) > 0:
+		v.Summary = "left out of backups"
 	case s.Lost && s.Operation == "":
 		v.Findings = append(v.Findings, finding.Merge(verdict.VolumeLost, s.Claim, checkLostVolume("the volume of "+s.Claim, s))...)
 		v.State = verdict.Failing

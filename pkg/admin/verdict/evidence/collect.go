@@ -145,6 +145,7 @@ func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
 		running.Go(func() { e.Images = observeImages(ctx, e.Config) })
 		running.Go(func() { e.Kept = observeKept(ctx, e.Config, e.Now) })
 		running.Go(func() { e.Volumes = observeVolumes(ctx, e.Config, found.Volumes) })
+		running.Go(func() { e.LacksSheet = ObserveSheet(ctx, e.Config) })
 		running.Go(func() { e.Failover = observeFailover(ctx, e.Config, found) })
 		running.Go(func() { e.Traffic = observeTraffic(ctx, e.Config, client, found) })
 		running.Go(func() {

@@ -58,6 +58,7 @@ type Evidence struct {
 	Traffic     Traffic
 	Refusals    Refusals
 	LacksISCSI  bool // this machine has no iscsiadm
+	LacksSheet  bool // the result of ObserveSheet
 
 	PodFiles        PodFiles
 	HiddenListeners []HiddenListener
