@@ -150,7 +150,7 @@ func (c *chaos) leave(t *testing.T, s *scenario.Server) {
 
 func (c *chaos) save(t *testing.T, s *scenario.Server) {
 	writes := c.writer.acknowledged()
-	operation("snapshot", "save", "--name=chaos")(t, s)
+	operation("snapshot", "save", "--name=chaos", "--volumes=false")(t, s)
 	s.MustShell(t, "cp $(ls -t "+scenario.DataDir+"/server/snapshots/chaos*.zst | head -n 1) /root/chaos.snapshot.zst")
 	c.snapshot = &chaosSnapshot{s, "/root/chaos.snapshot.zst", writes}
 }

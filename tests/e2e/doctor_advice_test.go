@@ -115,7 +115,7 @@ func mendVolume(t *testing.T, s *scenario.Server) {
 	s.MustShell(t, "kelp volume backup pages")
 	expectIn(t, s.MustShell(t, "kelp volume list pages --kubeconfig /etc/kelp/kubeconfig.yaml -o wide"), "pvc-")
 	expectIn(t, s.MustShell(t, "kelp __complete volume restore def"), "default/pages")
-	mendWith(t, s, "warning default/foreign is not backed up", "annotate pvc")
+	mendWith(t, s, "note default/foreign is not backed up", "annotate pvc")
 	const missing = "problem the volume of PersistentVolumeClaim default/pages is missing"
 	const lose = "rm -r " + scenario.DataDir + "/storage/pvc-*_default_pages"
 	s.MustShell(t, lose)

@@ -31,7 +31,7 @@ func TestHistory(t *testing.T) {
 	visited := time.Now()
 	v := s.AwaitHistory(t, "figures of each kind", func(v period.View) bool { return hasAllFigures(v) && v.Now.Time.Truncate(time.Minute).After(visited) })
 	s.AwaitHistoryEvent(t, began, "saved remembered")
-	s.AwaitDiagnoses(t, scenario.Ready, "note", []string{"no alerts"}, []string{"no backup outside"})
+	s.AwaitDiagnoses(t, scenario.Ready, "note", []string{"no alerts"}, []string{"unprotected data"})
 
 	s.MustKubectl(t, "set", "env", "deployment/site", "PASSWORD=private-value")
 	s.MustKubectl(t, "rollout", "status", "deployment/site")

@@ -121,7 +121,7 @@ func checkRetention(t *testing.T, s *scenario.Server, original string) {
 			t.Error(err)
 		}
 	})
-	s.MustWriteFile(t, scenario.ConfigFile, "snapshots: {retain: 1}\n")
+	s.MustWriteFile(t, scenario.ConfigFile, "snapshots: {retain: 1, keepDaily: 0}\n")
 	hosts.Eventually(t, scenario.Soon, "only the newest snapshot is left", func(ctx context.Context) error {
 		list, err := s.Snapshots(ctx)
 		var left []string

@@ -65,7 +65,7 @@ kelp kubectl patch deployment tied -p '{"spec":{"template":{"spec":{"nodeSelecto
 	})
 	t.Run("scheduled snapshots have volumes and delete old ones", func(t *testing.T) {
 		scenario.FullOnly(t)
-		s.MustWriteFile(t, scenario.ConfigFile+".d/schedule.yaml", "snapshots: {volumes: true, schedule: '@every 15s', jitter: 1s, retain: 1}\n")
+		s.MustWriteFile(t, scenario.ConfigFile+".d/schedule.yaml", "snapshots: {volumes: true, schedule: '@every 15s', jitter: 1s, retain: 1, keepDaily: 0}\n")
 		const scheduled = "kelp volume list pages | grep -o 'kelp-found-[0-9tz]*'"
 		var first string
 		hosts.Eventually(t, 2*scenario.Soon, "a scheduled snapshot has the volume", func(ctx context.Context) (err error) {

@@ -20,7 +20,7 @@ import (
 // same server, and on a new one with another datastore.
 func TestSnapshots(t *testing.T) {
 	scenario.NeedHosts(t, 2)
-	s := scenario.OwnServer(t, scenario.SpecNamed("snap"), "snapshots: {schedule: '@every 20s', jitter: 1s, retain: 1}\n")
+	s := scenario.OwnServer(t, scenario.SpecNamed("snap"), "snapshots: {schedule: '@every 20s', jitter: 1s, retain: 1, keepDaily: 0}\n")
 	s.MustStartKelp(t)
 	s.Apply(t, fmt.Sprintf(scenario.AppManifest, "shop", "LoadBalancer", 8089))
 	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)

@@ -27,11 +27,11 @@ func (s *Server) Snapshots(ctx context.Context) (list []SnapshotEntry, err error
 	return list, err
 }
 
-// SaveSnapshot creates a snapshot and returns its path.
+// SaveSnapshot creates a snapshot without volumes and returns its path.
 func (s *Server) SaveSnapshot(t *testing.T, name string) string {
 	t.Helper()
 	var e SnapshotEntry
-	if err := json.Unmarshal([]byte(s.MustShell(t, hosts.KelpPath+" snapshot save -o json --name="+name)), &e); err != nil {
+	if err := json.Unmarshal([]byte(s.MustShell(t, hosts.KelpPath+" snapshot save --volumes=false -o json --name="+name)), &e); err != nil {
 		t.Fatal(err)
 	}
 	return e.Location
