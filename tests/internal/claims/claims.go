@@ -39,7 +39,7 @@ type Table struct {
 // Kelp returns the table of this repository.
 func Kelp() Table {
 	return Table{
-		Scenarios:       slices.Concat(applications, backups, clusters, diagnosis, nodes, releases, servers, sites, volumes),
+		Scenarios:       slices.Concat(applications, backups, clusters, defaultBackups, diagnosis, nodes, releases, servers, sites, volumes),
 		CoveredByAll:    coveredByAll,
 		NotShipped:      notShipped,
 		WithoutScenario: withoutScenario,
