@@ -54,6 +54,8 @@ type Lack struct {
 	Claim  string `json:"claim"` // namespace/name
 	Node   string `json:"node"`
 	Reason string `json:"reason"`
+	// NoRoom is set if the volume was not tried, because it does not fit into the directory.
+	NoRoom bool `json:"noRoom,omitempty"`
 }
 
 // InPlace reports whether the location of a set shows one of its repositories, or the set has none.

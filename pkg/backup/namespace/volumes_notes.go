@@ -40,7 +40,7 @@ func (r *run) setVolume(it *item, v *volume) {
 // outlastsSnapshot reports whether a claim gets data that a later version of its application may have written.
 func (r *run) outlastsSnapshot(v *volume) bool {
 	taken := v.plan.Taken
-	isOfSnapshot := taken.Kind == copies.Backup && taken.Backup.Set == r.set
+	isOfSnapshot := taken.Kind == copies.Backup && taken.IsIn(r.set)
 	isOtherCopy := taken.Kind != "" && !isOfSnapshot
 	return isOtherCopy || v.action == rebind || v.action == recreate
 }

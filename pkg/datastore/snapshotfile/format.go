@@ -58,6 +58,9 @@ type Metadata struct {
 	Volumes *Volumes `json:"volumes,omitempty"`
 	// VolumesFailed is set if the snapshot was to have volumes, and their backup failed as a whole.
 	VolumesFailed bool `json:"volumesFailed,omitempty"`
+	// Twins are the other servers that have saved this snapshot, too. There, Original is its name without extensions.
+	Twins    []string `json:"twins,omitempty"`
+	Original string   `json:"original,omitempty"`
 }
 
 // LacksVolumes reports whether the snapshot has fewer consistent backups of volumes than it was to have.
@@ -84,6 +87,9 @@ type Volumes struct {
 	Count   int    `json:"count"`
 	Lacking int    `json:"lacking"` // how many more could not be backed up
 	Bytes   int64  `json:"bytes"`   // of their files
+	// NoRoom counts the further volumes that do not fit into the directory. Another attempt would not add them, so
+	// the snapshot counts as complete without them.
+	NoRoom int `json:"noRoom,omitempty"`
 }
 
 // header is the part of Metadata that is not encrypted. Each release reads its first two fields.

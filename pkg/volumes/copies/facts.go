@@ -57,6 +57,8 @@ type Retention struct {
 	// for which that review is done.
 	Restored time.Time
 	Reviewed map[string]bool
+	// Skipped has the repositories whose volume the last snapshot in their directory lacks.
+	Skipped map[string]bool
 	// Unscanned has the repositories whose marks the restored cluster has not read yet.
 	Unscanned map[string]bool
 	// Surveys has the responses of the Witnesses, and Gone those that have left the cluster or are declared lost.

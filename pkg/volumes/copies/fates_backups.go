@@ -77,6 +77,20 @@ func (f Facts) backupFates(needed map[ID]volumedir.Why) map[ID]volumedir.Fate {
 	return fates
 }
 
+// isLastInSkipped reports whether a backup is the last consistent one in a location that gets no new backups of its
+// volume. The later backups may all be on the machine of the volume itself.
+func (f Facts) isLastInSkipped(b repository.Stored) bool {
+	if !f.Retention.Skipped[b.Repository.Name] || b.Repository.Problem != "" {
+		return false
+	}
+	for _, last := range slices.Backward(b.Repository.Backups) {
+		if !last.FreezeFailed() {
+			return last.ID == b.ID
+		}
+	}
+	return false
+}
+
 // fateOfBackup returns the fate of a backup that no claim waits for. It names the reason that lasts longest.
 func (f Facts) fateOfBackup(b repository.Stored, own descent.Copy, later []descent.Copy, isWanted bool) volumedir.Fate {
 	stays := !descent.MayDelete(own, later...)
@@ -86,6 +100,8 @@ func (f Facts) fateOfBackup(b repository.Stored, own descent.Copy, later []desce
 	case stays && b.BeforeLoss:
 		return keep(volumedir.WhyLastFull)
 	case stays:
+		return keep(volumedir.WhyNewest)
+	case isWanted && !own.Released && f.isLastInSkipped(b):
 		return keep(volumedir.WhyNewest)
 	case f.Retention.Sets[b.Set]:
 		return keep(volumedir.WhyInSnapshot)

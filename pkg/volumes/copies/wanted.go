@@ -74,17 +74,19 @@ func InSnapshot(backups []Copy, snapshot string) ([]Copy, error) {
 		name, _, _ = strings.Cut(name, ".snapshot")
 		return name
 	}
-	if found := filter(backups, func(c Copy) bool { return short(c.Backup.Set) == short(snapshot) }); len(found) > 0 {
-		return found, nil
+	if found := filter(backups, func(c Copy) bool { return c.IsIn(short(snapshot)) }); len(found) > 0 {
+		return oneSetOf(found, short(snapshot)), nil
 	}
-	found := filter(backups, func(c Copy) bool { return strings.HasPrefix(c.Backup.Set, snapshot+"-") })
+	found := filter(backups, func(c Copy) bool {
+		return strings.HasPrefix(c.Backup.Set, snapshot+"-") || strings.HasPrefix(c.Backup.Original, snapshot+"-")
+	})
 	if len(found) == 0 {
 		return nil, fmt.Errorf("snapshot %s has no backup of it: kelp volume list %s shows those that have one", snapshot, backups[0].Claim)
 	}
-	if slices.ContainsFunc(found, func(c Copy) bool { return c.Backup.Set != found[0].Backup.Set }) {
+	if slices.ContainsFunc(found, func(c Copy) bool { return c.snapshotName() != found[0].snapshotName() }) {
 		return nil, fmt.Errorf("%s is only the beginning of a name: use a full one, such as %s", snapshot, found[0].Backup.Set)
 	}
-	return found, nil
+	return oneSetOf(found, found[0].snapshotName()), nil
 }
 
 // checkOneVolume returns an error that offers the newest backup of each volume, if there are several. It prefers

@@ -103,6 +103,11 @@ func (b *backupRun) plan(ctx context.Context) (map[string][]volumes.Volume, erro
 			done[r.Volume] = backup
 		}
 	}
+	place := map[string]int{}
+	for i, claim := range b.request.Order {
+		place[claim] = i + 1
+	}
+	slices.SortStableFunc(all, func(x, y volumes.Volume) int { return cmp.Compare(place[x.Name()], place[y.Name()]) })
 	byNode := map[string][]volumes.Volume{}
 	for _, v := range all {
 		byDefault := len(b.request.Claims) == 0 && v.Wanted()
@@ -110,9 +115,16 @@ func (b *backupRun) plan(ctx context.Context) (map[string][]volumes.Volume, erro
 			continue
 		}
 		b.total++
-		if earlier, found := done[v.PV.Name]; found {
+		earlier, isDone := done[v.PV.Name]
+		refusal := slices.IndexFunc(b.request.Refused, func(r operation.Refusal) bool { return r.Claim == v.Name() })
+		switch {
+		case isDone:
 			b.set.Add(v, earlier)
-		} else {
+		case refusal >= 0:
+			reason := b.request.Refused[refusal].Reason
+			b.event(ctx, v.Name(), true, "VolumeBackupFailed", fmt.Sprintf("snapshot %s lacks this volume: %s", b.request.Name, reason))
+			b.set.Lacking = append(b.set.Lacking, volumes.Lack{Claim: v.Name(), Node: v.Node(), Reason: reason, NoRoom: true})
+		default:
 			byNode[v.Node()] = append(byNode[v.Node()], v)
 		}
 	}

@@ -183,6 +183,8 @@ func (c *controller) complete(ctx, wanted context.Context, name, id string) {
 		err = c.transfer(ctx, wanted, &op, orders)
 	case operation.Prune:
 		err = c.retry(wanted, func() error { return c.prune(wanted) })
+	case operation.Estimate:
+		err = c.retry(wanted, func() error { return c.estimate(wanted, &op) })
 	case operation.Verify:
 		err = c.retry(wanted, func() error { return c.verify(wanted, &op) })
 	default:

@@ -31,8 +31,17 @@ func (b *backupRun) recordsOf(ctx context.Context, v volumes.Volume) (map[string
 }
 
 // atDestination reports whether this cluster has created a repository where the backup goes.
-func (b *backupRun) atDestination(r repository.Record) bool {
-	return b.writes(r) && r.Created && !r.Lost && r.Location.Same(b.request.To)
+func (b *backupRun) atDestination(r repository.Record) bool { return b.storesAt(r, b.request.To) }
+
+// storesAt reports whether this cluster has created a repository in a location.
+func (c *controller) storesAt(r repository.Record, at repository.Location) bool {
+	return c.writes(r) && r.Created && !r.Lost && r.Location.Same(at)
+}
+
+// continues reports whether a repository can take the next backup of a volume. All its backups are of one claim and
+// one origin.
+func continues(r repository.Record, v volumes.Volume) bool {
+	return r.Claim == v.Name() && copies.IdentityOf(r.Volume, r.Shape) == v.Identity() && r.Damage() == ""
 }
 
 // repositoryOf returns the repository for a new backup of a volume.
@@ -43,9 +52,7 @@ func (b *backupRun) repositoryOf(ctx context.Context, v volumes.Volume) (reposit
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		r := all[name]
-		// All backups in a repository are of one claim and one origin.
-		sameData := r.Claim == v.Name() && copies.IdentityOf(r.Volume, r.Shape) == v.Identity()
-		if !b.atDestination(r) || r.Damage() != "" || !sameData {
+		if !b.atDestination(r) || !continues(r, v) {
 			continue
 		}
 		r.Location = b.request.To

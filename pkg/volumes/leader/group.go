@@ -136,7 +136,7 @@ func (b *backupRun) copyGroup(ctx context.Context, left []volumes.Volume, result
 		repositories[i].Shape = v.Shape()
 		result, copyErr := copyAt(answer, i, jobErr)
 		result.Backup.Set, result.Backup.Time = b.request.Name, started
-		result.Backup.Scheduled = b.request.Scheduled
+		result.Backup.Scheduled, result.Backup.Original = b.request.Scheduled, b.request.Original
 		if copyErr == nil {
 			copyErr = b.describeDescent(ctx, v, &result.Backup, earlier[i])
 		}

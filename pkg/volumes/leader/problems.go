@@ -21,7 +21,7 @@ func (u *upkeep) reportProblems(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	list, err := volumelist.For(u.Cluster).ListIfUsed(ctx, u.settings())
+	list, err := u.listIfBackedUp(ctx, all)
 	if err != nil {
 		return err
 	}
@@ -31,6 +31,16 @@ func (u *upkeep) reportProblems(ctx context.Context) error {
 	}
 	health.Report(ctx, health.VolumeBackupFailed, errors.Join(found...))
 	return nil
+}
+
+// listIfBackedUp returns no volumes before the first backup, so that an idle cluster without any lists no objects.
+func (u *upkeep) listIfBackedUp(ctx context.Context, all map[string]repository.Record) ([]volumelist.Status, error) {
+	if len(all) == 0 {
+		if sets, err := u.Sets(ctx); len(sets) == 0 {
+			return nil, err
+		}
+	}
+	return volumelist.For(u.Cluster).List(ctx, u.settings())
 }
 
 // problemsOf returns the problems of the volumes, and of the backups of each, also of deleted ones.

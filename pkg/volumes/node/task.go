@@ -36,7 +36,7 @@ func (t *task) check() error {
 	if lacksTarget || lacksEntry || badOperation {
 		return errors.New("invalid job")
 	}
-	onServer := t.Kind == job.List || t.Kind == job.Prune || t.Kind == job.Check || t.Kind == job.Destroy
+	onServer := t.Kind == job.List || t.Kind == job.Prune || t.Kind == job.Check || t.Kind == job.Destroy || t.Kind == job.Surplus
 	for _, at := range t.Targets {
 		mayHaveRepository := t.stores != nil && repository.ValidName.MatchString(at.Repository)
 		switch {
@@ -79,6 +79,10 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		return nil
 	}
 	at := t.Targets[0]
+	if t.Kind == job.Estimate {
+		result.Estimated, err = t.estimate(ctx, at)
+		return err
+	}
 	if volumedir.IsStaticName(at.Directory) && t.Kind != job.Backup {
 		return t.restoreStatic(ctx, at, result)
 	}
@@ -125,7 +129,7 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		if _, err = t.own(at); err == nil {
 			err = t.storage().Discard(ctx, at.Directory, t.Origin)
 		}
-	case job.List, job.Prune, job.Check, job.Destroy:
+	case job.List, job.Prune, job.Check, job.Destroy, job.Surplus:
 		return t.maintain(ctx, at, result)
 	default:
 		return fmt.Errorf("the version of kelp on %s has no job %q: upgrade it", t.Name, t.Kind)
@@ -213,6 +217,10 @@ func (t *task) maintain(ctx context.Context, at job.Target, result *job.Report) 
 	if err != nil {
 		result.Missing = errors.Is(err, repository.ErrMissing)
 		result.Damaged = result.Missing
+		return err
+	}
+	if t.Kind == job.Surplus {
+		result.Estimated, err = t.surplus(ctx, repo, files)
 		return err
 	}
 	if t.Kind == job.Check {

@@ -58,6 +58,8 @@ type Backup struct {
 	Shrunk bool `json:"shrunk,omitempty"`
 	// Scheduled is set if no person has asked for the backup.
 	Scheduled bool `json:"scheduled,omitempty"`
+	// Original is the snapshot that a person has saved on another server, if Set is its second copy.
+	Original string `json:"original,omitempty"`
 	// Released is set if a person has accepted the loss of its data.
 	Released bool `json:"released,omitempty"`
 	Marks

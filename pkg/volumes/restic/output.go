@@ -48,6 +48,8 @@ type message struct {
 	Skipped    int64  `json:"bytes_skipped"`
 	Total      int64  `json:"total_bytes"`
 	Processed  int64  `json:"total_bytes_processed"`
+	Added      int64  `json:"data_added_packed"`
+	Stored     int64  `json:"total_size"`
 	SnapshotID string `json:"snapshot_id"`
 	Message    string `json:"message"`
 	Item       string `json:"item"`

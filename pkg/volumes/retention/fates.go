@@ -125,6 +125,7 @@ func (c Keeper) judgeBackups(ctx context.Context, f volumes.Found) (Judged, erro
 	for _, set := range sets {
 		r.Sets[set.Name] = true
 	}
+	r.Skipped = skipped(f.Facts, sets)
 	r.Restoring = map[string]bool{}
 	r.Transferring = map[string]bool{}
 	for _, op := range f.Operations {
@@ -138,6 +139,23 @@ func (c Keeper) judgeBackups(ctx context.Context, f volumes.Found) (Judged, erro
 		r.Transferring[record.Claim] = op.Active() || justMoved
 	}
 	return Judged{f}, nil
+}
+
+// skipped returns the repositories whose volume is missing from the last snapshot in their location. The sets must
+// start with the oldest.
+func skipped(f copies.Facts, sets []volumes.Set) map[string]bool {
+	last := map[repository.Location]volumes.Set{}
+	for _, set := range sets {
+		if !set.Standalone && !set.Finished.IsZero() && !set.Location.InBucket() {
+			last[set.Location] = set
+		}
+	}
+	found := map[string]bool{}
+	for _, r := range f.Repositories {
+		isLacking := slices.ContainsFunc(last[r.Location].Lacking, func(l volumes.Lack) bool { return l.Claim == r.Claim })
+		found[r.Name] = isLacking && !f.GoneServers[r.Location.Server]
+	}
+	return found
 }
 
 // JudgeRepositories is JudgeCopies for a caller that needs only the fates of backups. With names, it reads only these

@@ -30,7 +30,7 @@ type Status struct {
 	Excluded bool            `json:"excluded,omitempty"`
 	Lost     bool            `json:"lost,omitempty"` // its node has left the cluster
 	Last     *volumes.Backup `json:"lastBackup,omitempty"`
-	// Backups are the backups in repositories without a problem, the newest first.
+	// Backups are the backups that a restore takes without their names, the newest first.
 	Backups []volumes.Backup `json:"-"`
 	// Usable are those of them whose freeze has not failed, with their repositories.
 	Usable []repository.Stored `json:"-"`
@@ -51,6 +51,8 @@ type Status struct {
 	Searched bool         `json:"-"`
 	// Unprotected is why the volume has no recent backup although it should, or "".
 	Unprotected string `json:"unprotected,omitempty"`
+	// NoRoom is why the last snapshots of a server have left the volume out for lack of space, or "".
+	NoRoom string `json:"noRoom,omitempty"`
 	// Operation is the progress of a restore or move, and Failed why the last one failed.
 	Operation string `json:"operation,omitempty"`
 	Failed    string `json:"failed,omitempty"`
@@ -119,7 +121,7 @@ func (c Lister) List(ctx context.Context, cfg config.Snapshots) ([]Status, error
 		s := h.statusOf(v)
 		s.Evidence = EvidenceOf(backups, h.operations[operation.TransferName(s.Claim)], h.now)
 		for _, b := range backups {
-			if b.Repository.Problem == "" {
+			if b.Repository.Problem == "" && !b.FreezeFailed() {
 				s.Backups = append(s.Backups, b.Backup)
 			}
 		}
@@ -178,6 +180,7 @@ func (h history) statusOf(v volumes.Volume) Status {
 		s.Failed = fmt.Sprintf("the %s failed: %s", op.Kind, op.Error)
 	}
 	if !s.Excluded {
+		s.NoRoom = h.noRoom(v)
 		s.Unprotected = h.unprotected(v)
 	}
 	return s
@@ -192,7 +195,7 @@ func (h history) unprotected(v volumes.Volume) string {
 		since = last.Time
 	}
 	for _, set := range slices.Backward(h.sets) {
-		i := slices.IndexFunc(set.Lacking, func(l volumes.Lack) bool { return l.Claim == v.Name() })
+		i := slices.IndexFunc(set.Lacking, func(l volumes.Lack) bool { return l.Claim == v.Name() && !l.NoRoom })
 		if i >= 0 && set.Finished.After(since) && !h.fromWrongClock(set.Finished) {
 			return fmt.Sprintf("snapshot %s lacks it: %s", set.Name, set.Lacking[i].Reason)
 		}
@@ -202,6 +205,9 @@ func (h history) unprotected(v volumes.Volume) string {
 	}
 	if last.Repository.Problem != "" {
 		return "its repository is damaged: " + last.Repository.Problem
+	}
+	if noRoom := h.noRoom(v); noRoom != "" {
+		return h.staleWithoutRoom(found, since, noRoom)
 	}
 	schedule, err := cron.ParseStandard(h.config.Schedule)
 	if err != nil || !h.config.Volumes || h.config.Disable || h.begun.IsZero() {

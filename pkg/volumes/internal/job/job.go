@@ -40,6 +40,12 @@ const (
 	Users      Kind = "users"  // is Inspect, and also returns what has the volume mounted, and what hides parts
 )
 
+// Jobs that find out whether a backup fits.
+const (
+	Estimate Kind = "estimate" // on the node of a volume: returns what its next backup adds to a repository
+	Surplus  Kind = "surplus"  // on the server of a repository: returns what a prune frees that keeps IDs
+)
+
 // Jobs for the trash of a node.
 const (
 	ListTrash Kind = "list-trash"
@@ -128,8 +134,6 @@ type Job struct {
 	// Pin makes a swap pin the volume, and KeepPin makes a release leave a pin.
 	Pin     bool `json:"pin,omitempty"`
 	KeepPin bool `json:"keepPin,omitempty"`
-	// OnlyRestic makes a measurement leave the volumes and their disks alone.
-	OnlyRestic bool `json:"onlyRestic,omitempty"`
 	// Origin describes the data that the job moves to the trash.
 	Origin volumedir.Origin `json:"origin,omitzero"`
 	// Room is what MakeStandbyRoom must free.
@@ -183,6 +187,8 @@ type Report struct {
 	// Bytes of Total are copied.
 	Bytes int64 `json:"bytes,omitempty"`
 	Total int64 `json:"total,omitempty"`
+	// Estimated is the result of an estimate or a surplus job, in bytes.
+	Estimated int64 `json:"estimated,omitempty"`
 
 	Digest *Sums `json:"digest,omitempty"`
 	// ChangedLink is a staged link whose target an old restic may have changed.
@@ -192,8 +198,7 @@ type Report struct {
 	Copies  []Copied         `json:"copies,omitempty"` // of a backup, one for each target
 	Volume  volumedir.Volume `json:"volume,omitzero"`
 	IDs     []string         `json:"ids,omitempty"`
-	Used    map[string]int64 `json:"used,omitempty"`   // bytes, by directory
-	Restic  string           `json:"restic,omitempty"` // why the machine cannot run restic
+	Used    map[string]int64 `json:"used,omitempty"` // bytes, by directory
 	// Unwritable is set if the storage directory is read-only or full.
 	Unwritable bool `json:"unwritable,omitempty"`
 	// Unusable is why static volumes cannot be backed up, by path.

@@ -36,6 +36,8 @@ const (
 	Convert Kind = "conversion"
 	Prune   Kind = "prune"
 	Verify  Kind = "verify"
+	// Estimate finds out whether a backup fits into a directory.
+	Estimate Kind = "estimate"
 )
 
 // Operation is a request for the leader, and how far it has come.
@@ -63,6 +65,9 @@ type Operation struct {
 	Sets     []string       `json:"sets,omitempty"`     // to verify
 	AllData  bool           `json:"allData,omitempty"`  // instead of a sample
 	Verified []Verified     `json:"verified,omitempty"`
+
+	Estimate  *EstimateRequest `json:"estimate,omitempty"`
+	Estimated Estimated        `json:"estimated,omitzero"`
 }
 
 // New returns an operation with a new ID.
@@ -134,6 +139,18 @@ type BackupRequest struct {
 	Scheduled bool `json:"scheduled,omitempty"`
 	// StartOver accepts a location that has lost all earlier backups.
 	StartOver bool `json:"startOver,omitempty"`
+	// Original is the name of the snapshot that a person has saved on another server, if the set is its second copy.
+	Original string `json:"original,omitempty"`
+	// Order lists claims in the order of their backups on each node. Other claims come first.
+	Order []string `json:"order,omitempty"`
+	// Refused are the volumes that do not fit into the location.
+	Refused []Refusal `json:"refused,omitempty"`
+}
+
+// Refusal is a volume that a backup leaves out.
+type Refusal struct {
+	Claim  string `json:"claim"`
+	Reason string `json:"reason"`
 }
 
 // Verified is the result of the verification of a repository.
