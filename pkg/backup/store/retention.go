@@ -24,11 +24,12 @@ type Owner struct {
 	Dir       Dir
 	Snapshots config.Snapshots
 	S3        config.S3
+	Explicit  config.Explicit
 }
 
 // OwnerOf returns the server of a configuration.
 func OwnerOf(cfg config.Config) Owner {
-	return Owner{cfg.Paths(), cfg.Node.Name, cfg.Node.IPs, Dir(cfg.SnapshotDir()), cfg.Snapshots, cfg.S3}
+	return Owner{cfg.Paths(), cfg.Node.Name, cfg.Node.IPs, Dir(cfg.SnapshotDir()), cfg.Snapshots, cfg.S3, cfg.Explicit()}
 }
 
 // origin tells the snapshots of this cluster from those of others in the same folder. A restored copy has
@@ -142,6 +143,8 @@ type retention struct {
 	Keep     int           // the number of snapshots, 0 for no limit
 	MaxAge   time.Duration // 0 for no limit; the newest minKept always stay
 	calendar               // keeps more, regardless of these limits
+	// DailyUpToMaxAge is the default number of days, which no person has chosen, and so must not overrule MaxAge.
+	DailyUpToMaxAge int
 }
 
 // minKept is how many of the newest snapshots stay regardless of their age, in case the clock jumps
@@ -158,12 +161,13 @@ func (r retention) surplus(list []Entry, o origin, now time.Time) []Entry {
 // complete one.
 func (r retention) exceeding(list []Entry, now time.Time) (surplus []Entry) {
 	kept, complete := r.keeps(list), 0
+	daily := calendar{Daily: r.DailyUpToMaxAge}.keeps(list)
 	for i, e := range slices.Backward(list) {
 		newer := len(list) - 1 - i
 		if e.isComplete() {
 			newer, complete = complete, complete+1
 		}
-		tooMany := r.Keep > 0 && newer >= r.Keep
+		tooMany := r.Keep > 0 && newer >= r.Keep && !daily[e.Name]
 		tooOld := r.MaxAge > 0 && now.Sub(e.Created) > r.MaxAge && newer >= minKept
 		exceeds := tooMany || tooOld
 		if exceeds && !kept[e.Name] {
@@ -196,7 +200,11 @@ func (d Dir) Prune(owner Owner, now time.Time) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.prune(retention{Keep: owner.Snapshots.Retain, MaxAge: time.Duration(owner.Snapshots.MaxAge), calendar: calendarOf(owner.Snapshots)}, o, now)
+	r := retention{Keep: owner.Snapshots.Retain, MaxAge: time.Duration(owner.Snapshots.MaxAge), calendar: calendarOf(owner.Snapshots)}
+	if !owner.Explicit.KeepDaily {
+		r.DailyUpToMaxAge, r.Daily = r.Daily, 0
+	}
+	return d.prune(r, o, now)
 }
 
 func (d Dir) prune(r retention, o origin, now time.Time) ([]Entry, error) {
