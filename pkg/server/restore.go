@@ -55,6 +55,11 @@ func restoreComponents(s *subsystems) []supervisor.Component {
 	}}
 }
 
+// ordersEndpoint saves the snapshots that other servers ask for.
+func ordersEndpoint(s *subsystems) endpoint {
+	return endpoint{save.OrdersPath, onlyServers(http.HandlerFunc(s.snapshots.ServeOrders)), []string{http.MethodPost, http.MethodDelete}}
+}
+
 // filesEndpoint serves this server's files to the one that saves a snapshot.
 func filesEndpoint(s *subsystems) endpoint {
 	return endpoint{save.FilesPath, onlyServers(http.HandlerFunc(s.snapshots.ServeFiles)), []string{http.MethodGet}}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -69,6 +71,18 @@ func (c *apiClient) objects(ctx context.Context) (map[string]apis.Snapshot, erro
 			return found, nil
 		}
 	}
+}
+
+// objectsOf returns the objects of some servers.
+func (c *apiClient) objectsOf(ctx context.Context, servers []server) (list []apis.Snapshot, err error) {
+	for _, s := range servers {
+		found, err := (&apiClient{dynamic: c.dynamic, node: s.name}).objects(ctx)
+		if err != nil {
+			return nil, err
+		}
+		list = slices.AppendSeq(list, maps.Values(found))
+	}
+	return list, nil
 }
 
 func stateOf(e store.Entry) string {

@@ -91,13 +91,16 @@ func (s *Scheduler) observe(list []store.Entry) outcome {
 func (s *Scheduler) reportSchedule(ctx context.Context, schedule cron.Schedule, since time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	last := s.outcome.succeeded.Created
+	last, incomplete := s.outcome.succeeded.Created, s.incomplete()
+	if elsewhere := lastOf(s.turns.succeeded); elsewhere.After(last) {
+		last = elsewhere
+	}
 	fromWrongClock := last.After(s.now().Add(time.Minute)) // it would hide all later failures
 	if last.After(since) && !fromWrongClock {
 		since = last
 	}
 	s.scheduling = true
-	health.Report(ctx, health.SnapshotIncomplete, s.outcome.incomplete)
+	health.Report(ctx, health.SnapshotIncomplete, incomplete)
 	err := CheckOverdue(schedule, since, s.now(), time.Duration(s.Settings().Jitter))
 	if err != nil {
 		err = fmt.Errorf("%w; they are saved in %s", err, s.source().Dir)
@@ -105,11 +108,19 @@ func (s *Scheduler) reportSchedule(ctx context.Context, schedule cron.Schedule, 
 	health.Report(ctx, health.SnapshotOverdue, err)
 }
 
+// incomplete says what the last scheduled snapshot lacks, on whichever server it is. The caller must have the lock.
+func (s *Scheduler) incomplete() error {
+	if s.turns.last != nil {
+		return s.turns.incomplete()
+	}
+	return s.outcome.incomplete
+}
+
 // endSchedule leaves those problems to the next leader.
 func (s *Scheduler) endSchedule(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.scheduling, s.saveErr = false, nil
+	s.scheduling, s.saveErr, s.turns = false, nil, turns{}
 	health.Forget(ctx)
 }
 
@@ -133,7 +144,7 @@ func (s *Scheduler) Counts() Counts {
 	defer s.mu.Unlock()
 	c, o := s.counts, s.outcome
 	c.Valid, c.Newest, c.Size = o.valid, o.succeeded.Created, o.succeeded.Size
-	incomplete := s.scheduling && o.incomplete != nil
+	incomplete := s.scheduling && s.incomplete() != nil
 	c.Failing = incomplete || cmp.Or(s.saveErr, s.uploadErr, s.bucketErr) != nil
 	return c
 }

@@ -45,6 +45,8 @@ type Request struct {
 	volumesTimeout time.Duration // 0 for none
 	volumes        *snapshotfile.Volumes
 	lacking        []string // volumes
+	twins          []string // the other servers that have saved it
+	original       string   // the snapshot on another server of which it is a copy
 
 	stopped  bool      // kelp does not run on this server
 	local    bool      // the client reads from this server's own etcd member
@@ -73,7 +75,10 @@ func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
 	if local && r.VolumesBySetting {
 		r.Volumes = false
 	}
-	r.local, r.started = local, time.Now()
+	r.local = local
+	if r.started.IsZero() {
+		r.started = time.Now()
+	}
 	if r.Volumes {
 		r.volumes, r.lacking = saveVolumes(ctx, from, r)
 	}
@@ -113,7 +118,7 @@ func save(ctx context.Context, from Source, ds *datastore.Datastore, client *cli
 	m := snapshotfile.Metadata{
 		CAHash: caHash, Kelp: version.Version, Kubernetes: version.KubernetesVersion, Datastore: ds.Name(), Node: from.Node,
 		Reason: r.Reason, Pinned: r.Pinned, Created: time.Now().UTC().Truncate(time.Second), Epoch: current, Volumes: r.volumes,
-		VolumesFailed: r.Volumes && r.volumes == nil,
+		VolumesFailed: r.Volumes && r.volumes == nil, Twins: r.twins, Original: r.original,
 	}
 	source := ds.Source(client)
 	source.Local = r.local

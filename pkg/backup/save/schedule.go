@@ -42,11 +42,15 @@ func (s *Scheduler) Run(ctx context.Context) error {
 			return poll.Permanent(fmt.Errorf("parse snapshots.schedule: %w", err))
 		case spec == "": // a snapshot must not slow down the start
 			spec = settings.Schedule
+			s.readTurns(ctx, c)
 			due = s.firstDue(schedule)
 			return nil
 		case spec != settings.Schedule:
 			spec = settings.Schedule
 			due = s.firstDue(schedule)
+		}
+		if s.currentTurns().incomplete() != nil { // a person may have saved a complete snapshot on another server
+			s.readTurns(ctx, c)
 		}
 		// If the clock was set back, the next snapshot must not wait for the old time.
 		next := s.withJitter(schedule.Next(s.now()))
@@ -74,6 +78,9 @@ func (s *Scheduler) firstDue(schedule cron.Schedule) time.Time {
 		if e.Reason == store.Scheduled && e.Created.Before(now) {
 			last, incomplete = e.Created, e.NeedsRetry()
 		}
+	}
+	if t := s.currentTurns(); lastOf(t.last).After(last) {
+		last, incomplete = lastOf(t.last), t.incomplete() != nil
 	}
 	if !last.IsZero() && schedule.Next(last).Before(now) {
 		return s.withJitter(now)
@@ -106,18 +113,21 @@ func (s *Scheduler) saveScheduledOf(ctx context.Context, c *apiClient, from Sour
 	if schedule, err := cron.ParseStandard(from.Snapshots.Schedule); err == nil {
 		r.volumesTimeout = max(saveTimeout, schedule.Next(started).Sub(started))
 	}
-	e, err := s.save(ctx, from, r)
+	e, passed, err := s.saveInTurn(ctx, c, from, r)
 	if ctx.Err() != nil {
 		return nil
 	}
 	s.count(e, s.now().Sub(started), err)
+	if passed != nil && err == nil {
+		s.reportPassed(ctx, c, passed)
+	}
 	s.wakeSync.Send()
 	if err != nil {
 		log.G(ctx).WithError(err).WithField("retry", retryInterval).Error("scheduled snapshot failed")
 		c.recordEvent(ctx, true, "SnapshotFailed", "scheduled snapshot failed: "+err.Error())
 		return err
 	}
-	log.G(ctx).WithField("path", e.Location).WithField("revision", e.Revision).WithField("size", e.Size).
+	log.G(ctx).WithField("path", e.Location).WithField("server", e.Node).WithField("revision", e.Revision).WithField("size", e.Size).
 		WithField("duration", s.now().Sub(started).Round(time.Millisecond).String()).Info("saved snapshot")
 	if len(e.Missing) > 0 {
 		log.G(ctx).WithField("path", e.Location).WithField("count", len(e.Missing)).WithField("reason", e.Missing[0]).Warn("snapshot is incomplete")
@@ -128,6 +138,16 @@ func (s *Scheduler) saveScheduledOf(ctx context.Context, c *apiClient, from Sour
 	}
 	c.recordEvent(ctx, false, "SnapshotSaved", fmt.Sprintf("saved snapshot %s at revision %d", e.Name, e.Revision))
 	return nil
+}
+
+// reportPassed reports servers that have failed to save the snapshot in their turn. Each of them is asked first for the
+// next snapshot, so the problem lasts as long as its cause.
+func (s *Scheduler) reportPassed(ctx context.Context, c *apiClient, passed error) {
+	log.G(ctx).WithError(passed).Error("scheduled snapshot failed")
+	c.recordEvent(ctx, true, "SnapshotFailed", "scheduled snapshot failed: "+passed.Error())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.saveErr = passed
 }
 
 var errLacksVolumes = errors.New("the snapshot lacks volumes")

@@ -36,6 +36,9 @@ type Scheduler struct {
 	kubeconfig string
 	now        func() time.Time
 	save       func(context.Context, Source, Request) (store.Entry, error)
+	peers      func(context.Context, Source) ([]server, error)
+	orders     *orders
+	hasBackups atomic.Bool // several scheduled snapshots in the directory have volumes
 	// These announce new settings.
 	wakeSync, wakeRun wakeup.Signal
 	// unmounted is set if Sync has last found the directory of the cluster missing.
@@ -44,6 +47,7 @@ type Scheduler struct {
 	mu      sync.Mutex
 	saveErr error // of the last scheduled snapshot
 	outcome outcome
+	turns   turns // zero unless the servers take turns, and this one has the schedule
 	api     *apiClient
 	counts  Counts
 
@@ -57,7 +61,10 @@ type Scheduler struct {
 func NewScheduler(cfg config.Config, kubeconfig, configFile string) *Scheduler {
 	from := configuredSource(cfg)
 	from.ConfigFile = configFile
-	return &Scheduler{current: latest.Of(from), kubeconfig: kubeconfig, now: time.Now, save: liveWhereMounted, wakeSync: wakeup.New(), wakeRun: wakeup.New()}
+	return &Scheduler{
+		current: latest.Of(from), kubeconfig: kubeconfig, now: time.Now, save: liveWhereMounted, peers: peersOf, orders: newOrders(),
+		wakeSync: wakeup.New(), wakeRun: wakeup.New(),
+	}
 }
 
 // Apply changes the configuration.
@@ -77,13 +84,20 @@ func (s *Scheduler) source() Source {
 	return from
 }
 
-// Sync deletes old snapshots, and updates the Snapshot objects in the API and the metrics, until
-// ctx ends.
+// Sync saves the snapshots that other servers ask for, deletes old snapshots, and updates the Snapshot objects in the
+// API and the metrics, until ctx ends.
 func (s *Scheduler) Sync(ctx context.Context) error {
 	c, err := s.connect()
 	if err != nil {
 		return err
 	}
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	beside.Go(func() { s.orders.run(ctx, s.saveAndPublish) })
+	beside.Go(func() { _ = s.watchRoom(ctx) })       // ends only with ctx
+	beside.Go(func() { _ = s.watchStandIn(ctx, c) }) // the same
 	var backups forgetter
 	var synced, compared string
 	return poll.Loop{Every: checkInterval, Changed: s.wakeSync}.Run(ctx, func(ctx context.Context) error {
@@ -100,6 +114,7 @@ func (s *Scheduler) Sync(ctx context.Context) error {
 			return err
 		}
 		s.checkDir(ctx, from, list, away)
+		s.hasBackups.Store(hasOldBackups(list))
 		text, _ := json.Marshal(list) // the entries were decoded from JSON
 		now := string(text) + lastChange(ctx, from.Dir)
 		if now != synced {

@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
+	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -25,26 +26,47 @@ func saveVolumes(ctx context.Context, from Source, r Request) (_ *snapshotfile.V
 	}
 	documents := from.Datastore.State()
 	defer documents.Close()
-	var set volumes.Set
 	name := store.ObjectName(r.fileName(from))
-	to, err := from.VolumeLocation(limited, from.kube)
-	if err == nil {
-		request := volumes.BackupRequest{Name: name, To: to, Scheduled: r.Reason == store.Scheduled}
-		set, err = volumes.NewClient(documents).Backup(limited, request, r.Progress)
-	}
+	request := volumes.BackupRequest{Name: name, Scheduled: r.Reason == store.Scheduled, Original: r.original}
+	set, err := backUp(limited, from, documents, request, r.Progress)
 	if err != nil && limited.Err() != nil {
 		set, err = volumesSoFar(ctx, documents, from.kubeconfig(), name, r.volumesTimeout.Round(time.Second))
 	}
 	if err != nil {
 		return nil, []string{"all volumes: " + err.Error()}
 	}
+	saved := &snapshotfile.Volumes{Name: set.Name, Count: set.Volumes, NotConsistent: len(set.NotConsistent), Bytes: set.Bytes}
 	for _, l := range set.Lacking {
 		missing = append(missing, fmt.Sprintf("the volume of %s on node %s: %s", l.Claim, l.Node, l.Reason))
+		if l.NoRoom {
+			saved.NoRoom++
+		} else {
+			saved.Lacking++
+		}
 	}
 	for _, l := range set.NotConsistent {
 		missing = append(missing, fmt.Sprintf("a consistent backup of %s on node %s: %s", l.Claim, l.Node, l.Reason))
 	}
-	return &snapshotfile.Volumes{Name: set.Name, Count: set.Volumes, Lacking: len(set.Lacking), NotConsistent: len(set.NotConsistent), Bytes: set.Bytes}, missing
+	return saved, missing
+}
+
+// backUp backs up the volumes that fit. In a cluster without volumes, it stores nothing that would need upkeep.
+func backUp(ctx context.Context, from Source, documents *state.Store, r volumes.BackupRequest, show progress.Func) (volumes.Set, error) {
+	cluster, err := volumes.Connect(documents, from.kubeconfig())
+	if err != nil {
+		return volumes.Set{}, err
+	}
+	claims, err := cluster.WantedClaims(ctx)
+	if err != nil || len(claims) == 0 {
+		return volumes.Set{Name: r.Name}, err
+	}
+	if r.To, err = from.VolumeLocation(ctx, from.kube); err != nil {
+		return volumes.Set{}, err
+	}
+	if err := Fit(ctx, from.Owner, cluster.Client, &r, claims, show); err != nil {
+		return volumes.Set{}, err
+	}
+	return cluster.Backup(ctx, r, show)
 }
 
 // volumesSoFar returns the volumes that a snapshot has although it could not wait for all.
