@@ -30,6 +30,9 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 	case c.Volumes.Total > 0:
 		t.Row("volume backups", c.Volumes.line())
 	}
+	for _, text := range c.Volumes.NoRoom[:min(len(c.Volumes.NoRoom), maxNamed)] {
+		t.Row("", text)
+	}
 	if c.Volumes.Running != "" {
 		t.Row("", "a backup is running: "+c.Volumes.Running)
 	}

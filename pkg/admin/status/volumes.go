@@ -24,6 +24,8 @@ type Volumes struct {
 	NotConsistent int `json:"notConsistent,omitempty"`
 	// Without are the claims that have no backup, and are not excluded.
 	Without []string `json:"without,omitempty"`
+	// NoRoom names each claim that backups leave out for lack of space, with the reason.
+	NoRoom []string `json:"noRoom,omitempty"`
 	// Running is the progress of a backup.
 	Running string `json:"running,omitempty"`
 	// Unknown says why nothing was counted.
@@ -34,6 +36,9 @@ func countVolumes(list []volumelist.Status) Volumes {
 	v := Volumes{Total: len(list)}
 	v.Checked, v.DataChecked = volumelist.OldestChecks(list)
 	for _, s := range list {
+		if s.NoRoom != "" {
+			v.NoRoom = append(v.NoRoom, s.Claim+": "+s.NoRoom)
+		}
 		for count, applies := range map[*int]bool{
 			&v.BackedUp: len(s.Usable) > 0, &v.Unprotected: s.Unprotected != "", &v.Oversized: s.Oversized(), &v.Busy: s.Operation != "", &v.Lost: s.Lost && s.Operation == "",
 			&v.NotConsistent: s.Last != nil && s.Last.NotConsistent != "",

@@ -1514,11 +1514,6 @@
   text: a variable for the HTTP proxy is not a URL such as http://proxy.example:3128
   next:
   - 'correct it; in a password, write #, /, ? and % as %23, %2F, %3F and %25'
-- level: warning
-  subject: restic
-  text: snapshots.volumes is set, but restic is not installed
-  next:
-  - run apt-get install restic, or put a release from restic.net into /usr/local/bin if the package is older than 0.14
 - level: problem
   subject: root
   text: this command requires root
@@ -2230,12 +2225,6 @@
   cause: kelp keeps it, because it may contain writes that no other copy has
   next:
   - 'to delete it for good, with those writes: kelp volume purge --id k3x7qzab2c'
-- level: problem
-  subject: volumes
-  text: node agent-1 cannot back up or restore its volumes
-  cause: restic is not installed
-  next:
-  - 'on agent-1: run apt-get install restic, or put a release from restic.net into /usr/local/bin if the package is older than 0.14'
 - level: problem
   subject: volumes
   text: pods cannot write to their volumes on node agent-1

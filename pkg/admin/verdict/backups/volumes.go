@@ -48,6 +48,8 @@ func checkVolume(s volumelist.Status) (list []finding.Finding) {
 			"mount its disk; or, if its data is lost: "+suggest.Command("kelp", "volume", "restore", s.Claim)))
 	case s.Unprotected != "":
 		list = append(list, finding.NewWarning(finding.SubjectVolumes, name+" has no recent backup", s.Unprotected, "correct the cause, then: "+suggest.Command("kelp", "volume", "backup", s.Claim)))
+	case s.NoRoom != "":
+		list = append(list, finding.Finding{Level: finding.Note, Subject: finding.SubjectVolumes, Text: name + " does not fit into the backups", Cause: s.NoRoom})
 	}
 	if h := s.Hidden; h != nil {
 		list = append(list, finding.NewProblem(finding.SubjectVolumes, "data of PersistentVolumeClaim "+s.Claim+" does not reach its volume", h.Cause(), h.Remedy()))

@@ -22,9 +22,7 @@ type Volumes struct {
 	Err    string
 	// StandbysJudged has the time at which the leader last judged the standby copy of each claim.
 	StandbysJudged map[string]time.Time
-	// InUse is whether the cluster backs up volumes, or has ever moved one. Running is the progress of a
-	// backup. Only CollectSummary sets them.
-	InUse   bool
+	// Running is the progress of a backup. Only CollectSummary sets it.
 	Running string
 }
 
@@ -35,18 +33,14 @@ func listVolumes(ctx context.Context, cfg config.Config) (v Volumes) {
 		return Volumes{Err: err.Error()}
 	}
 	defer cluster.Close()
-	v.List, err = volumelist.For(cluster).ListIfUsed(ctx, cfg.Snapshots)
-	v.InUse = len(v.List) > 0
-	if err == nil && !v.InUse {
-		v.List, err = volumelist.For(cluster).List(ctx, cfg.Snapshots)
-	}
+	v.List, err = volumelist.For(cluster).List(ctx, cfg.Snapshots)
 	if err == nil {
 		v.StandbysJudged, err = standbysJudged(ctx, cluster, v.List)
 	}
 	if err != nil {
 		return Volumes{Err: err.Error()}
 	}
-	if v.InUse {
+	if len(v.List) > 0 {
 		v.Running, _ = volumelist.For(cluster).RunningBackup(ctx) // the verdicts hold without it
 	}
 	return v
