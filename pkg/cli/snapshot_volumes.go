@@ -27,6 +27,8 @@ func volumesOf(e store.Entry) string {
 		return "-"
 	case v.Lacking > 0:
 		return fmt.Sprintf("%d of %d (%s)", v.Count, v.Count+v.Lacking, printable.Size(v.Bytes))
+	case v.NotConsistent > 0:
+		return fmt.Sprintf("%d (%s), %d not consistent", v.Count, printable.Size(v.Bytes), v.NotConsistent)
 	default:
 		return fmt.Sprintf("%d (%s)", v.Count, printable.Size(v.Bytes))
 	}
@@ -36,6 +38,9 @@ func volumesOf(e store.Entry) string {
 func checkVolumesSaved(c *cli.Context, e store.Entry) error {
 	if c.Bool("volumes") && (e.Volumes == nil || e.Volumes.Lacking > 0) {
 		return hint.Wrap(fmt.Errorf("snapshot %s was saved, but lacks volumes", e.Name), "kelp volume list shows the last backup of each volume")
+	}
+	if e.Volumes != nil && e.Volumes.NotConsistent > 0 {
+		return hint.Wrap(fmt.Errorf("snapshot %s was saved, but has backups of volumes that are not consistent", e.Name), "kelp volume list shows the cause for each volume")
 	}
 	return nil
 }

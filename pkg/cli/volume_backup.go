@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -48,6 +49,9 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 	if r.To, err = store.OwnerOf(v.config).VolumeLocation(ctx, v.kube); err != nil {
 		return err
 	}
+	if err := fitBackup(ctx, v, &r); err != nil {
+		return err
+	}
 	var set volumes.Set
 	for err = volumes.ErrExists; errors.Is(err, volumes.ErrExists); {
 		if r.Name != "" {
@@ -74,6 +78,17 @@ func backUpVolumes(ctx context.Context, v volumeCall) error {
 		failed = append(failed, fmt.Errorf("the backup of %s is not consistent, so a restore takes it only by name", l.Claim))
 	}
 	return errors.Join(failed...)
+}
+
+// fitBackup makes room for a backup, and leaves out the volumes that do not fit.
+func fitBackup(ctx context.Context, v volumeCall, r *volumes.BackupRequest) (err error) {
+	claims := r.Claims
+	if len(claims) == 0 {
+		if claims, err = v.cluster.WantedClaims(ctx); err != nil {
+			return err
+		}
+	}
+	return save.Fit(ctx, store.OwnerOf(v.config), v.cluster.Client, r, claims, progressTo(v.cli.App.ErrWriter))
 }
 
 // exceptNeeded ends a sentence about the deletion of backups.

@@ -63,6 +63,7 @@ func volumeState(s volumelist.Status) string {
 	add(s.Omitted != "" && !s.Excluded, "not backed up: "+s.Omitted)
 	add(s.Failed != "", s.Failed)
 	add(s.Unprotected != "", s.Unprotected)
+	add(s.NoRoom != "" && s.NoRoom != s.Unprotected, s.NoRoom)
 	add(s.Caveat() != "", "its last backup is "+s.Caveat())
 	add(s.Oversized(), "larger than requested")
 	add(s.Excluded, "excluded")
