@@ -18,6 +18,7 @@ var parts = []part{
 	{"outages", (*bench).outages},
 	{"outages-precise", func(b *bench, ctx context.Context, _ *Report) error { return b.preciseOutages(ctx) }},
 	{"standby", (*bench).standby},
+	{"backups", (*bench).backups},
 	{"history", (*bench).history},
 	{"history-file", func(_ *bench, ctx context.Context, r *Report) error { return historyFile(ctx, r) }},
 	{"judge", (*bench).judge},

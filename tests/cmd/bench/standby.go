@@ -53,15 +53,7 @@ func (c *standbyCluster) deploy(ctx context.Context) error {
 			return err
 		}
 	}
-	dir, err := exec.CommandContext(ctx, "scripts/stand-ins").Output()
-	if err != nil {
-		return fmt.Errorf("build the stand-ins: %w", err)
-	}
-	archive, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(dir)), "postgres.tar"))
-	if err != nil {
-		return err
-	}
-	if _, err := c.Servers[0].RunInput(ctx, string(archive), hosts.KelpPath, "image", "import", "--name", pgtest.Image, "-"); err != nil {
+	if err := importPostgres(ctx, c.Servers[0]); err != nil {
 		return err
 	}
 	follower, err := c.follower(ctx)
@@ -76,6 +68,20 @@ func (c *standbyCluster) deploy(ctx context.Context) error {
 		c.address, err = c.orders.Prepare(ctx, c.Servers[0])
 		return err
 	})
+}
+
+// importPostgres builds the stand-in for PostgreSQL, and imports it on a server.
+func importPostgres(ctx context.Context, server *hosts.Host) error {
+	dir, err := exec.CommandContext(ctx, "scripts/stand-ins").Output()
+	if err != nil {
+		return fmt.Errorf("build the stand-ins: %w", err)
+	}
+	archive, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(dir)), "postgres.tar"))
+	if err != nil {
+		return err
+	}
+	_, err = server.RunInput(ctx, string(archive), hosts.KelpPath, "image", "import", "--name", pgtest.Image, "-")
+	return err
 }
 
 // underLoad calls a function while a client on a server writes 50 rows a second, without a timeout.
