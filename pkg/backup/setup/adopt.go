@@ -57,7 +57,8 @@ func (a Adoption) step(ctx context.Context) (done bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	if own.Dir == "" || cfg.S3.Enabled() || cfg.Datastore.Endpoint != "" || copied != nil {
+	hasDirectory := own.Dir != "" && cfg.Snapshots.Dir != ""
+	if !hasDirectory || cfg.S3.Enabled() || cfg.Datastore.Endpoint != "" || copied != nil {
 		return true, nil
 	}
 	if cfg.Snapshots.SharedDir != "" {
