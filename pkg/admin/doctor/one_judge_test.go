@@ -25,7 +25,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/golden"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
-	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
 // example is a fault with the code of its alert, which is empty if it has none.

@@ -400,7 +400,7 @@
   remedy: 'correct the cause, then run: kelp volume backup gitea/data'
 - code: volume-check-failed
   object: gitea/data
-  cause: 'the backups of gitea/data in /mnt/backups/volumes/1 were not checked: restic check: signal: killed'
+  cause: 'the backups of gitea/data in /mnt/backups/volumes/1 were not checked: <restic check: signal: killed>'
   remedy: 'correct the cause, then run: kelp snapshot verify'
 - code: volume-disk-dead
   object: /var/lib/kelp/storage
