@@ -3,6 +3,8 @@
 package leader
 
 import (
+	"bytes"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -30,7 +32,12 @@ func TestFullDiskOfSnapshotsLosesNothing(t *testing.T) {
 	writeRandom(w.provision("other", "server", "other")+"/large", 2*diskSize)
 	// The move starts when the backup has filled the disk.
 	var once sync.Once
+	var serving sync.Mutex // two packs that are written together can both fail
 	w.setIntercept(func(next http.Handler, res http.ResponseWriter, req *http.Request) {
+		body, _ := io.ReadAll(req.Body) // the endpoint rejects a short one
+		req.Body = io.NopCloser(bytes.NewReader(body))
+		serving.Lock()
+		defer serving.Unlock()
 		if next.ServeHTTP(res, req); packsIn(t, w.dir.Path) != before {
 			once.Do(func() {
 				moving.Go(func() { moved = w.Move(t.Context(), "shop/other", "agent", nil) })

@@ -22,7 +22,7 @@ var notShipped = []string{
 	"pkg/config/internal/docgen", "pkg/config/internal/docgen/generate", "pkg/datastore/kine/kinetest",
 	"pkg/datastore/storetest", "pkg/gateway/gatewayapi/internal/crds", "pkg/internal/golden",
 	"pkg/admin/history/periodtest", "pkg/internal/kubetest", "pkg/internal/nettest", "pkg/server/defaults",
-	"pkg/upgrade/formats/formatstest", "pkg/volumes/internal/btrfs/btrfstest",
+	"pkg/upgrade/formats/formatstest", "pkg/volumes/internal/btrfs/btrfstest", "pkg/volumes/restic/restictest",
 }
 
 var withoutScenario = []string{
