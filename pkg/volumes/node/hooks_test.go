@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -37,7 +38,7 @@ func TestFreezeOfPodReplacesFreezeOfDisk(t *testing.T) {
 			veleroPre: veleroPost, "hook.backup.velero.io/command": veleroPost, "backup.kelp.io/pre-command": "backup.kelp.io/post-command",
 		} {
 			got, err := hook.PlanOf(runningPod("db", "agent", map[string]string{pre: freeze, post: thaw}))
-			if want := (hook.Plan{Name: "db", UID: "db-uid", Freeze: hook.DefaultFreezeTimeout}); err != nil || got != want {
+			if want := (hook.Plan{Name: "db", UID: "db-uid", Freeze: hook.DefaultFreezeTimeout}); err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("%s: %s has the plan %+v, %v", pre, freeze, got, err)
 			}
 		}
