@@ -77,6 +77,7 @@ func (f *sharedFolder) restore(cfg config.Config) config.Config {
 func (f *sharedFolder) prune(cfg config.Config, want string) {
 	f.Helper()
 	cfg.S3, cfg.Snapshots.Retain = f.s3, 1
+	cfg.Snapshots.KeepDaily = 0
 	b, err := OpenBucket(f.Context(), cfg.S3, noAPI)
 	f.must(err)
 	_, pruneErr := f.dir.Prune(OwnerOf(cfg), f.now)

@@ -57,6 +57,7 @@ func TestCopiesOfLostServerExpireWhenReplaced(t *testing.T) {
 		}
 		cfg, _ := storeWith(t, s.ServeHTTP)
 		cfg.S3.Retain = 2
+		cfg.Snapshots.KeepDaily = 0
 		b, err := OpenBucket(t.Context(), cfg.S3, noAPI)
 		if err != nil {
 			t.Fatal(err)
