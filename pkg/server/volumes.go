@@ -115,6 +115,7 @@ func volumeOperations(s *subsystems) []supervisor.Component {
 			return leader.Run(ctx, s.writingConfig(), leader.Options{
 				Documents: s.documents, Nodes: s.nodes, Settings: s.snapshots.Settings, Failover: volumeFailover(s),
 				KeepDeleted: s.volumes.trash.Keep, Known: s.volumes.known,
+				Directory: func() (volumes.Location, error) { return store.OwnerOf(s.writingConfig()).Location() },
 			})
 		},
 	}}

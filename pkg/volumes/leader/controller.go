@@ -43,7 +43,9 @@ type Options struct {
 	Nodes     *nodecache.Cache
 	// Settings returns the current settings of snapshots.
 	Settings func() config.Snapshots
-	Failover Failover
+	// Directory returns where this server can save snapshots now.
+	Directory func() (repository.Location, error)
+	Failover  Failover
 	// KeepDeleted returns the setting volumes.keepDeleted.
 	KeepDeleted func() time.Duration
 	// Known is shared with the provisioner.
@@ -71,11 +73,7 @@ func Run(ctx context.Context, cfg config.Config, o Options) error {
 		return err
 	}
 	c := newController(cluster, own, epoch)
-	c.forMoves = func() (repository.Location, error) {
-		current := cfg
-		current.Snapshots = o.Settings()
-		return volumes.DirectoryOf(current)
-	}
+	c.forMoves = o.Directory
 	tasks, ctx := errgroup.WithContext(ctx)
 	tasks.Go(func() error { return c.run(ctx) })
 	tasks.Go(func() error { return c.followDirectories(ctx, o.Nodes) })
@@ -96,7 +94,7 @@ type controller struct {
 	*volumes.Cluster
 	own   repository.Location // the snapshot directory of this server
 	epoch fencing.Epoch
-	// forMoves returns that directory as it is configured now.
+	// forMoves returns the directory in which this server saves snapshots now, which can be that of the cluster.
 	forMoves func() (repository.Location, error)
 
 	locks        locks

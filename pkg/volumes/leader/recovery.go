@@ -112,6 +112,10 @@ func (r recovery) locate(ctx context.Context, repo repository.Record) (repositor
 	case at.InBucket():
 		at.Server = r.own.Server
 	case slices.Contains(r.Lost, at.Server):
+		at.Server = r.own.Server
+		if found, err := r.Stores.Has(ctx, at, repo.Name); found || err != nil { // in the directory of the cluster
+			return at, err
+		}
 		return r.own, nil // the error of the restore then names the place to which the user must copy it
 	}
 	return at, nil
