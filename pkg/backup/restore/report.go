@@ -10,7 +10,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
@@ -21,15 +20,13 @@ type Report struct {
 	Files       int      // installed manifests, chart archives and files that settings refer to
 	FilesDir    string   // has the files of all servers, "" if the snapshot has none
 	LeftOut     []string // settings and files, each with the reason
-	FormerDir   string   // where the old server saved its backups, if this machine saves them on its own disk
 	Missing     []string // what the snapshot lacks
 	Newest      []string // the backup of each volume next to the snapshot
 	NewerData   bool     // volumes can have data that is newer than the snapshot
 	Volumes     *snapshotfile.Volumes
 	Images      []string       // imported ones, if this machine is new and so lacks them
-	LacksImages []string       // those of them that the bucket does not have in full
+	LacksImages []string       // those of them that the backups do not have in full
 	OnlyBackups bool           // missing volumes get no other copies
-	HasBucket   bool           // from which the images can come
 	Tied        []string       // workloads that can run only on lost machines, each with the reason
 	RollBack    bool           // volumes that exist are replaced
 	Drill       *fencing.Drill // nil unless the restore is one
@@ -67,18 +64,10 @@ func (r Report) String() string {
 		fmt.Fprintf(&b, "\nInstalled manifests, chart archives and files that the settings refer to: %d\n", r.Files)
 	}
 	list("Left out", r.LeftOut)
-	if r.FormerDir != "" {
-		fmt.Fprintf(&b, "\nNew backups go to the disk of this machine. To save them in the former directory again, mount it, and run after the start:\n"+
-			"  kelp snapshot setup %s\n", printable.ShellWord(r.FormerDir))
-	}
 	list("The snapshot lacks", r.Missing)
-	inBucket := slices.DeleteFunc(slices.Clone(r.Images), func(name string) bool { return slices.Contains(r.LacksImages, name) })
-	list("The bucket lacks these imported images, so run kelp image import for them after the start", r.LacksImages)
-	if r.HasBucket {
-		list("The next start gets these imported images from the bucket, and kelp doctor names those that it cannot read", inBucket)
-	} else {
-		list("Without a bucket, snapshots have only the names of imported images. Unless another server has them, run kelp image import after the start for", inBucket)
-	}
+	stored := slices.DeleteFunc(slices.Clone(r.Images), func(name string) bool { return slices.Contains(r.LacksImages, name) })
+	list("The backups lack these imported images. Unless another server has them, run kelp image import for them after the start", r.LacksImages)
+	list("The next start gets these imported images from the backups, and kelp doctor names those that it cannot read", stored)
 	if r.FilesDir != "" {
 		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
 	}
