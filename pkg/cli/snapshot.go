@@ -117,7 +117,8 @@ Examples:
 	}
 }
 
-func snapshotDir(cfg config.Config) store.Dir { return store.Dir(cfg.SnapshotDir()) }
+// snapshotDir returns the directory in which this server saves snapshots now.
+func snapshotDir(cfg config.Config) store.Dir { return store.OwnerOf(cfg).Located().Dir }
 
 func loadForSnapshots(c *cli.Context) (config.Config, error) {
 	return checkSnapshotAccess(runningConfig(c))
@@ -211,7 +212,7 @@ func listSnapshots(c *cli.Context, cfg config.Config) error {
 	if c.Bool("s3") {
 		return listCopies(c, cfg)
 	}
-	list, err := snapshotDir(cfg).List()
+	list, err := store.OwnerOf(cfg).Located().List()
 	if err != nil {
 		return err
 	}
@@ -246,11 +247,12 @@ func deleteSnapshots(c *cli.Context, cfg config.Config) error {
 	if !c.Args().Present() {
 		return errNoSnapshot
 	}
-	if err := disk.AcceptsWrites(c.Context, cfg.SnapshotDir()); err != nil {
+	owner := store.OwnerOf(cfg).Located()
+	if err := disk.AcceptsWrites(c.Context, string(owner.Dir)); err != nil {
 		return err
 	}
 	for _, name := range c.Args().Slice() {
-		if err := snapshotDir(cfg).Delete(name); err != nil {
+		if err := owner.DirWith(name).Delete(name); err != nil {
 			return err
 		}
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", name)
@@ -259,10 +261,11 @@ func deleteSnapshots(c *cli.Context, cfg config.Config) error {
 }
 
 func pruneSnapshots(c *cli.Context, cfg config.Config) error {
-	if err := disk.AcceptsWrites(c.Context, cfg.SnapshotDir()); err != nil {
+	owner := store.OwnerOf(cfg).Located()
+	if err := disk.AcceptsWrites(c.Context, string(owner.Dir)); err != nil {
 		return err
 	}
-	deleted, err := snapshotDir(cfg).Prune(store.OwnerOf(cfg), time.Now())
+	deleted, err := owner.Dir.Prune(owner, time.Now())
 	for _, e := range deleted {
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", e.Name)
 	}
@@ -271,8 +274,9 @@ func pruneSnapshots(c *cli.Context, cfg config.Config) error {
 
 func verifySnapshots(c *cli.Context, cfg config.Config) error {
 	names := c.Args().Slice()
+	owner := store.OwnerOf(cfg).Located()
 	if len(names) == 0 {
-		list, err := snapshotDir(cfg).List()
+		list, err := owner.List()
 		if err := cmp.Or(err, store.OwnerOf(cfg).CheckDir()); err != nil {
 			return err
 		}
@@ -288,10 +292,10 @@ func verifySnapshots(c *cli.Context, cfg config.Config) error {
 	var problems []error
 	var valid []store.Entry
 	for _, name := range names {
-		if err := disk.Responds(ctx, filepath.Dir(snapshotDir(cfg).Path(name))); err != nil {
+		if err := disk.Responds(ctx, filepath.Dir(owner.Dir.Path(name))); err != nil {
 			return err
 		}
-		e, err := restore.Verify(c.Context, restore.TargetOf(cfg), snapshotDir(cfg).Find(name))
+		e, err := restore.Verify(c.Context, restore.TargetOf(cfg), owner.DirWith(name).Find(name))
 		if err != nil {
 			problems = append(problems, err)
 			continue
