@@ -41,6 +41,7 @@ func (m Machine) report(ctx context.Context) evidence.Report {
 	if m.Backups != nil { // a hanging disk delays only the first report, if that waits until the hang is known
 		cfg := m.Backups()
 		r.BackupRisk = store.RiskOf(context.WithoutCancel(ctx), cfg)
+		r.RemoteBackupDir = store.RemoteDir(context.WithoutCancel(ctx), cfg)
 		r.HasBackupDir = cfg.Snapshots.Dir != "" && !cfg.S3.Enabled()
 	}
 	return r

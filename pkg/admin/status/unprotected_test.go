@@ -54,10 +54,12 @@ func TestLastLineNamesWhatIsUnprotectedWithoutAnAlert(t *testing.T) {
 		"on its own node":    {backedUp(own), noCopy},
 		"on another server":  {backedUp(own, repository.Location{Server: "b", Path: "/backups"}), "all is well"},
 		"in a bucket":        {backedUp(repository.Location{Server: "a", Path: "s3://b/f"}), "all is well"},
+		"on a network disk":  {backedUp(repository.Location{Server: "a", Path: "/nfs"}), "all is well"},
 		"standby copy":       {withStandby(noon), "all is well"},
 		"unfinished standby": {withStandby(time.Time{}), noCopy},
 	} {
 		e := withDefaults(c.volume)
+		e.Machines.List[0].Report.RemoteBackupDir = "/nfs"
 		if got := Of(e).Conclusion(); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

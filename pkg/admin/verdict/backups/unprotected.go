@@ -2,6 +2,7 @@ package backups
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -44,9 +45,12 @@ func hasCopyElsewhere(e evidence.Evidence, s volumelist.Status) bool {
 	if s.Standby != nil && !s.Standby.Current.IsZero() {
 		return true
 	}
+	own, _ := e.Machines.Named(s.Node)
+	remote := own.Report.RemoteBackupDir
 	return slices.ContainsFunc(s.Usable, func(b repository.Stored) bool {
 		at := b.Repository.Location
-		return at.InBucket() || at.Server != s.Node
+		isRemote := remote != "" && path.Clean(at.Path) == path.Clean(remote)
+		return at.InBucket() || at.Server != s.Node || isRemote
 	})
 }
 

@@ -2,7 +2,6 @@ package backups
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
@@ -18,13 +17,8 @@ func CheckVolumeBackups(e evidence.Evidence) (list []finding.Finding) {
 	if e.Volumes.Err != "" {
 		return []finding.Finding{finding.NewUnknown(finding.SubjectVolumes, "the sizes and backups of volumes were not checked: "+e.Volumes.Err)}
 	}
-	backsUp := e.Config.Snapshots.Volumes || slices.ContainsFunc(e.Volumes.List, func(s volumelist.Status) bool { return s.Last != nil })
 	for _, s := range e.Volumes.List {
-		if backsUp && s.Omitted != "" && !s.Excluded {
-			namespace, claim, _ := strings.Cut(s.Claim, "/")
-			list = append(list, finding.NewWarning(finding.SubjectVolumes, "PersistentVolumeClaim "+s.Claim+" is not backed up", s.Omitted,
-				"if it needs no backup by kelp: "+suggest.Command("kelp", "kubectl", "-n", namespace, "annotate", "pvc", claim, "backup.kelp.io/exclude=true")))
-		}
+		list = append(list, checkOmitted(e, s)...)
 		list = append(list, checkVolume(s)...)
 	}
 	for _, c := range e.Volumes.Unused {

@@ -43,6 +43,8 @@ type Report struct {
 	BackupRisk store.Risk `json:"backupRisk,omitempty"`
 	// HasBackupDir is set for a server with the setting snapshots.dir and without a bucket.
 	HasBackupDir bool `json:"hasBackupDir,omitempty"`
+	// RemoteBackupDir is the directory of a server's backups if that is on a network file system.
+	RemoteBackupDir string `json:"remoteBackupDir,omitempty"`
 	// NoSchedule is set on a server that would save no scheduled snapshots as the leader, as in a drill.
 	NoSchedule bool `json:"noSchedule,omitempty"`
 }
