@@ -35,11 +35,16 @@ func TestBackupSetup(t *testing.T) {
 	checkSetupFails(t, old, "s3://backups --s3-region=moon --s3-ca-file=ca.crt"+flags, "--s3-region")
 	checkSetupFails(t, old, "/mnt/missing", "mount the disk")
 
+	const image = "example.com/shop:1"
+	importImage(t, old, image, "kept")
 	old.MustShell(t, "mkdir '/mnt/my backups'")
-	old.AwaitDiagnosis(t, scenario.Ready, "note", "no backup outside").Follow(t, "kelp snapshot setup", "setup", "setup '/mnt/my backups' >/root/sheet 2>&1")
+	old.AwaitDiagnosis(t, scenario.Ready, "note", "unprotected data").Follow(t, "kelp snapshot setup", "setup", "setup '/mnt/my backups' >/root/sheet 2>&1")
 	ofDirectory := old.MustShell(t, "cat /root/sheet")
 	expectIn(t, ofDirectory, "volumes: 1 (")
 	expectIn(t, old.MustShell(t, "kelp kubectl get snapshots -o name"), "/setup-")
+	token := old.ServerToken(t)
+	old.CheckNoFileContains(t, token, "/root/sheet")
+	expectIn(t, old.MustShell(t, "script -qefc 'kelp snapshot setup --yes' /dev/null </dev/null"), token)
 	archive := old.MustShell(t, "tar -C /mnt -cz 'my backups' | base64")
 
 	old.WriteSite(t, "bucket")
@@ -58,8 +63,10 @@ func TestBackupSetup(t *testing.T) {
 		t.Error("kelp has restarted")
 	}
 	ofBucket := old.MustShell(t, "cat /root/recovery.txt")
-	old.AwaitNoFinding(t, "note", "no backup outside")
-	token := old.ServerToken(t)
+	old.AwaitNoFinding(t, "note", "unprotected data")
+	expectIn(t, ofBucket, token, ca)
+	old.CheckNoFileContains(t, token, "/root/screen", "/root/journal")
+	old.AwaitOutput(t, "stat -c %a /root/recovery.txt", "600")
 	scenario.Destroy(t, old)
 
 	t.Run("the sheet of the bucket", func(t *testing.T) {
@@ -74,8 +81,8 @@ func TestBackupSetup(t *testing.T) {
 		s.MustShell(t, "base64 -d /root/archive | tar -C /mnt -xz")
 		runSheet(t, s, ofDirectory, map[string]string{"/root/token": token})
 		s.AwaitSite(t, "directory")
-		_, resume, _ := strings.Cut(ofDirectory, "resume the backups: ")
-		expectIn(t, s.MustShell(t, resume), "RECOVERY SHEET")
+		checkVersion(t, s, s, image, "Always", "kept")
+		expectIn(t, s.MustShell(t, "kelp snapshot save --name=later"), "/mnt/my backups/later-")
 	})
 }
 
@@ -89,13 +96,12 @@ func TestBackupSetupOfSeveralServers(t *testing.T) {
 	first.MustShell(t, "kelp status --wait")
 
 	second.MustShell(t, "mkdir /mnt/backups")
-	first.MustShell(t, "mv /usr/bin/restic /root/")
-	checkSetupFails(t, second, "/mnt/backups", "node setup-1: restic")
-	first.MustShell(t, "mv /root/restic /usr/bin/")
 	checkSetupFails(t, second, "/mnt/backups", "server setup-1: ")
 	first.MustShell(t, "mkdir /mnt/backups")
+	checkAdoption(t, first, second)
 	second.MustShell(t, "kelp snapshot setup /mnt/backups --snapshot-schedule='@every 15s' --snapshot-jitter=1s")
 	second.AwaitOutputWithin(t, 2*scenario.Soon, "kelp kubectl get snapshots -o yaml | grep -om1 /mnt/backups/kelp-", "/mnt/backups/kelp-")
+	checkMissingMount(t, second)
 
 	second.StartS3(t)
 	second.MustWriteFile(t, "/root/keys.csv", keysOfConsole)
@@ -106,6 +112,35 @@ func TestBackupSetupOfSeveralServers(t *testing.T) {
 	first.MustShell(t, "kelp server leave")
 	second.AwaitOutputWithin(t, 2*scenario.Soon, "kelp kubectl get nodes -o name", "node/setup-2")
 	second.MustShell(t, "kelp status --wait; kelp snapshot setup s3://backups/b; ls /var/tmp/store/backups/b/setup-*")
+}
+
+// checkAdoption gives the servers the files of a setup of format 7, first with different directories.
+func checkAdoption(t *testing.T, first, second *scenario.Server) {
+	const dropIn = scenario.ConfigFile + ".d/50-backups.yaml"
+	first.MustShell(t, "mkdir /mnt/old")
+	second.MustShell(t, "mkdir /mnt/old")
+	first.MustWriteFile(t, dropIn, "snapshots: {dir: /mnt/other}")
+	second.MustWriteFile(t, dropIn, "snapshots: {dir: /mnt/old}")
+	second.MustShell(t, "systemctl restart kelp")
+	const difference = "/mnt/other on setup-1, /mnt/old on setup-2"
+	second.AwaitOutputWithin(t, scenario.Ready, "kelp status | grep -om1 '"+difference+"'", difference)
+
+	first.MustWriteFile(t, dropIn, "snapshots: {dir: /mnt/old}")
+	second.AwaitOutputWithin(t, scenario.Ready, "test -e "+dropIn+" || kelp status | grep -om1 /mnt/old", "/mnt/old")
+	expectIn(t, first.MustShell(t, "cat "+dropIn), "sharedDir: /mnt/old")
+	expectIn(t, second.MustShell(t, "kelp snapshot save --name=adopted"), "/mnt/old/adopted-")
+}
+
+// checkMissingMount leaves the bare mount point of the cluster's directory on a server, and then mounts it again.
+func checkMissingMount(t *testing.T, s *scenario.Server) {
+	const state = "kelp status | grep -q '/mnt/backups is not mounted' && echo reported || echo none"
+	s.MustShell(t, "mv /mnt/backups /mnt/away; mkdir /mnt/backups")
+	expectIn(t, s.MustShell(t, "kelp snapshot save --name=away 2>&1 || echo status $?"), scenario.SnapshotsDir+"/away-", "status 1")
+	s.AwaitOutputWithin(t, 2*scenario.Soon, state, "reported")
+	s.MustShell(t, "rmdir /mnt/backups; mv /mnt/away /mnt/backups")
+	s.AwaitOutputWithin(t, 2*scenario.Soon, state, "none")
+	expectIn(t, s.MustShell(t, "kelp snapshot save --name=back; kelp snapshot list"), "/mnt/backups/back-", scenario.SnapshotsDir+"/away-")
+	s.MustShell(t, "kelp snapshot delete $(basename "+scenario.SnapshotsDir+"/away-*.zst)")
 }
 
 // checkSetupFails checks that kelp snapshot setup prints an error, and changes no file and no Secret.

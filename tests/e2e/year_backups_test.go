@@ -79,9 +79,8 @@ func (y *year) recoverFromSheet(t *testing.T, saved time.Time) {
 	scenario.Destroy(t, y.all...)
 	s := scenario.OwnServer(t, y.template, scenario.WithGateway)
 	s.MustShell(t, mountBackups)
-	expectIn(t, y.sheet, "If the agents are lost, too, add --remove-agents", "run kelp image import")
+	expectIn(t, y.sheet, "If the agents are lost, too, add --remove-agents")
 	runSheet(t, s, strings.Replace(y.sheet, "kelp snapshot restore", "kelp snapshot restore --remove-agents", 1), map[string]string{"/root/token": y.token})
-	s.ImportStandIns(t, scenario.WordPressImage, scenario.MariaDBImage)
 	y.checkWrites(t, s, saved)
 	y.site.On(s).CheckDatabase(t)
 	if err := y.site.On(s).WritePost(t.Context(), "recovered"); err != nil {
