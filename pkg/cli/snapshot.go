@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,8 +39,8 @@ func snapshotCommand() *cli.Command {
 				Name: "save", Usage: "Save and verify a snapshot",
 				Description: `The snapshot includes the data of all volumes, unless snapshots.volumes is false, and is kept until
 you delete it. With a bucket, the command uploads it with the imported images, and fails if it
-cannot. kelp also saves scheduled snapshots: see the settings below "snapshots" in the
-configuration.
+cannot. Without a bucket or directory, a second server saves it, too. kelp also saves scheduled
+snapshots: see the settings below "snapshots" in the configuration.
 
 Examples:
   # Save a snapshot before a change
@@ -66,7 +67,9 @@ Examples:
 			},
 			{
 				Name: "delete", Aliases: []string{"rm"}, Usage: "Delete snapshots from this server", ArgsUsage: "NAME...",
-				Description: `Examples:
+				Description: `The copy that a second server has saved of such a snapshot is deleted, too.
+
+Examples:
   # Delete a snapshot
   kelp snapshot delete before-change-server-1-20270102t030405z.snapshot.zst`,
 				Flags: withConfigFlags(), Action: loading(loadForSnapshots, deleteSnapshots),
@@ -151,22 +154,25 @@ func saveSnapshot(c *cli.Context, cfg config.Config) error {
 	}
 	from := save.SourceOf(cfg)
 	from.ConfigFile = configFile(c)
-	e, err := save.Live(c.Context, from, save.Request{
+	saved, err := save.Asked(c.Context, from, save.Request{
 		Name: name, Reason: store.OnDemand, WithoutQuorum: warn, Progress: progressTo(c.App.ErrWriter),
 		Volumes: wantsVolumes(c, from, isStopped), VolumesBySetting: !c.Bool("volumes"),
 	})
 	if err != nil {
 		return err
 	}
+	e := saved.Entry
 	warnOfSnapshot(c, cfg, e)
 	for _, missing := range e.Missing {
 		fmt.Fprintf(c.App.ErrWriter, "warning: the snapshot lacks %s\n", missing)
 	}
+	twinsErr := reportTwins(c, saved)
 	e, uploadErr := uploadSaved(c, cfg, e)
+	lacking := errors.Join(checkVolumesSaved(e), twinsErr, uploadErr)
 	if given(c, "output") == "json" {
-		return cmp.Or(printJSON(c.App.Writer, e), errors.Join(checkVolumesSaved(c, e), uploadErr))
+		return cmp.Or(printJSON(c.App.Writer, e), lacking)
 	}
-	return cmp.Or(printEntry(c.App.Writer, e), errors.Join(checkVolumesSaved(c, e), uploadErr))
+	return cmp.Or(printEntry(c.App.Writer, e), lacking)
 }
 
 // wantsVolumes reports whether a snapshot includes the volumes: by the flag, or else by the cluster's setting.
@@ -251,11 +257,18 @@ func deleteSnapshots(c *cli.Context, cfg config.Config) error {
 	if err := disk.AcceptsWrites(c.Context, string(owner.Dir)); err != nil {
 		return err
 	}
+	list, err := owner.List()
+	if err != nil {
+		return err
+	}
 	for _, name := range c.Args().Slice() {
 		if err := owner.DirWith(name).Delete(name); err != nil {
 			return err
 		}
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", name)
+		if i := slices.IndexFunc(list, func(e store.Entry) bool { return e.Name == name }); i >= 0 {
+			deleteTwins(c, cfg, list[i])
+		}
 	}
 	return nil
 }

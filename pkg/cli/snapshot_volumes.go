@@ -25,8 +25,8 @@ func volumesOf(e store.Entry) string {
 	switch v := e.Volumes; {
 	case v == nil:
 		return "-"
-	case v.Lacking > 0:
-		return fmt.Sprintf("%d of %d (%s)", v.Count, v.Count+v.Lacking, printable.Size(v.Bytes))
+	case v.Lacking+v.NoRoom > 0:
+		return fmt.Sprintf("%d of %d (%s)", v.Count, v.Count+v.Lacking+v.NoRoom, printable.Size(v.Bytes))
 	case v.NotConsistent > 0:
 		return fmt.Sprintf("%d (%s), %d not consistent", v.Count, printable.Size(v.Bytes), v.NotConsistent)
 	default:
@@ -34,12 +34,13 @@ func volumesOf(e store.Entry) string {
 	}
 }
 
-// checkVolumesSaved returns an error if a snapshot that was to have all volumes lacks some.
-func checkVolumesSaved(c *cli.Context, e store.Entry) error {
-	if c.Bool("volumes") && (e.Volumes == nil || e.Volumes.Lacking > 0) {
+// checkVolumesSaved returns an error if a snapshot that was to have all volumes lacks a consistent backup of some.
+func checkVolumesSaved(e store.Entry) error {
+	lacksRoom := e.Volumes != nil && e.Volumes.NoRoom > 0
+	switch {
+	case e.NeedsRetry(), lacksRoom:
 		return hint.Wrap(fmt.Errorf("snapshot %s was saved, but lacks volumes", e.Name), "kelp volume list shows the last backup of each volume")
-	}
-	if e.Volumes != nil && e.Volumes.NotConsistent > 0 {
+	case e.LacksVolumes():
 		return hint.Wrap(fmt.Errorf("snapshot %s was saved, but has backups of volumes that are not consistent", e.Name), "kelp volume list shows the cause for each volume")
 	}
 	return nil

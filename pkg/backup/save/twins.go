@@ -30,6 +30,10 @@ type Twinned struct {
 // snapshots get it. A further server saves its own file, too, but no third copy of the volumes.
 func Asked(ctx context.Context, from Source, r Request) (Twinned, error) {
 	servers, _ := peersOf(ctx, from) // without a quorum or the API, the data of this server must still be saved
+	if len(servers) == 0 {
+		e, err := Live(ctx, from, r)
+		return Twinned{Entry: e}, err
+	}
 	r.started = time.Now()
 	twin := r
 	twin.original = store.ObjectName(r.fileName(from))
@@ -129,9 +133,6 @@ func withServer(from Source, s server, use func(peer.Client) error) error {
 // DeleteTwins deletes the copies that other servers have of a snapshot of this server. It returns an error for each
 // server that still has one.
 func DeleteTwins(ctx context.Context, from Source, e store.Entry) error {
-	if len(e.Twins) == 0 || e.Node != from.Node {
-		return nil
-	}
 	servers, err := serversOf(ctx, from)
 	if err != nil {
 		return fmt.Errorf("delete the copy on server %s: %w", strings.Join(e.Twins, " and "), err)

@@ -36,7 +36,8 @@ func (c *Cluster) Prove(ctx context.Context, configFile string) (store.Entry, er
 	if err != nil {
 		return e, err
 	}
-	if e.LacksVolumes() {
+	lacksRoom := e.Volumes != nil && e.Volumes.NoRoom > 0
+	if e.LacksVolumes() || lacksRoom {
 		return e, fmt.Errorf("snapshot %s lacks volumes", e.Name)
 	}
 	c.Progress.Step("Restoring the snapshot to a temporary directory")
