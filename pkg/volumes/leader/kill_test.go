@@ -136,6 +136,8 @@ func TestOperationsSurviveSIGKILLAtEachStep(t *testing.T) {
 	t.Parallel()
 	root, connect := t.TempDir(), kinetest.Start(t)
 	k := killer{worldIn(t, root, connect), root, connect().Endpoints()[0]}
+	k.useRealInit("agent")
+	k.useRealInit("server")
 	dir := k.provision("data", "agent", "")
 	freezer := k.addFrozenPod(map[string]string{"backup.kelp.io/pre-command": "lock", "backup.kelp.io/post-command": "unlock"})
 	thawed := func() {
