@@ -120,7 +120,7 @@ func (k killer) expectAlone(node string, v version) {
 	if dir := k.expect("data", node, string(v)); !v.isIn(dir) {
 		k.t.Errorf("the volume has\n%s", describe(k.t, dir))
 	}
-	expectFiles(k.t, k.root+"/*/storage/[^.]*", 2) // the directory and its marker
+	expectFiles(k.t, k.root+"/*/storage/[^.]*", 3) // the directory, its marker and its history
 	expectFiles(k.t, k.root+"/*/storage/.staging*", 0)
 	expectFiles(k.t, k.dir.Path+"/volumes/*", 1)
 	_, err := k.api.CoreV1().Pods("shop").Get(k.t.Context(), "db", metav1.GetOptions{})
