@@ -127,7 +127,7 @@ func (s *Scheduler) saveScheduledOf(ctx context.Context, c *apiClient, from Sour
 		c.recordEvent(ctx, true, "SnapshotFailed", "scheduled snapshot failed: "+err.Error())
 		return err
 	}
-	log.G(ctx).WithField("path", e.Location).WithField("server", e.Node).WithField("revision", e.Revision).WithField("size", e.Size).
+	log.G(ctx).WithField("path", e.Location).WithField("node", e.Node).WithField("revision", e.Revision).WithField("size", e.Size).
 		WithField("duration", s.now().Sub(started).Round(time.Millisecond).String()).Info("saved snapshot")
 	if len(e.Missing) > 0 {
 		log.G(ctx).WithField("path", e.Location).WithField("count", len(e.Missing)).WithField("reason", e.Missing[0]).Warn("snapshot is incomplete")

@@ -37,7 +37,7 @@ func TestRepetitionLeavesOffWhatIsOff(t *testing.T) {
 		if err := c.recordRun(t.Context(), applied); err != nil {
 			t.Fatal(err)
 		}
-		if got := run(nil); got.Volumes == applied {
+		if got := run(nil); got.Volumes || got.Disable != applied {
 			t.Errorf("after a run that has applied its settings (%t), a repetition gives %+v", applied, got)
 		}
 	}

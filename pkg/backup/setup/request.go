@@ -28,7 +28,7 @@ type Request struct {
 	// Place is the URL of a folder, the path of a directory, or "".
 	Place string
 	Flags map[string][]string
-	// Repeated is set if a setup has run before. What is turned off then stays off.
+	// Repeated is set if a setup has run before. A schedule that is turned off then stays off.
 	Repeated bool
 	// Ask is nil without a terminal.
 	Ask func(Question) (string, error)
@@ -38,9 +38,6 @@ type Request struct {
 func (r Request) Plan() (Plan, error) {
 	p := Plan{Settings: map[string][]string{}}
 	maps.Copy(p.Settings, r.Flags)
-	if !r.Current.Snapshots.Volumes && !r.Repeated {
-		p.setDefault("snapshot-volumes", "true")
-	}
 	if r.Current.Snapshots.Disable && !r.Repeated {
 		p.setDefault("snapshot-disable", "false")
 	}

@@ -272,6 +272,16 @@
   severity: warning
   cause: 'git.example.com is down (503): Deployment gitea/gitea keeps crashing'
   remedy: kelp doctor
+- code: snapshot-directory
+  object: snapshot-upload
+  component: snapshot-upload
+  cause: 'the backup directory /mnt/backups cannot be kept up to date: <permission denied>'
+- code: snapshot-directory
+  object: migrations-api
+  component: migrations-api
+  severity: warning
+  cause: 'the cluster has no common backup directory, because the servers name different ones in <50-backups.yaml>: </mnt/backups on a, /srv/backups on b>'
+  remedy: choose one with kelp snapshot setup DIRECTORY; or to keep them, move snapshots.dir to config.yaml and delete that file
 - code: snapshot-failed
   object: snapshot-schedule
   component: snapshot-schedule
