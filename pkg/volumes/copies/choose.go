@@ -91,7 +91,7 @@ func (r Rule) released(choice Choice, all []Copy) (stamp descent.Stamp) {
 
 // visible returns the ranked copies as they are without the lost node.
 func (r Rule) visible(all []Copy) []Copy {
-	all = slices.Clone(all)
+	all = MarkAway(all)
 	for i, c := range all {
 		all[i].rank = len(all) - i
 		if r.Without != "" && c.Node == r.Without && c.State != Gone {

@@ -82,9 +82,10 @@ type Copy struct {
 	subvolume  string // the UUID, if it is one and is in a storage directory or a trash
 	fromFuture bool   // a wrong clock has dated it
 	// abandoned has the events that the source of a standby copy had lost when it sent that copy.
-	abandoned []descent.Position
-	silence   error // why the node of an Unreachable copy has not listed it
-	rank      int   // in a choice; a newer copy has a higher rank
+	abandoned    []descent.Position
+	silence      error // why the node of an Unreachable copy has not listed it, or the server of a backup does not respond
+	onLostServer bool  // that server is declared lost
+	rank         int   // in a choice; a newer copy has a higher rank
 }
 
 // IsOf reports whether the copy has data of a volume. What has left the directory of a PersistentVolume

@@ -56,6 +56,9 @@ func (f Facts) backups() (list []Copy) {
 		if !r.Location.InBucket() {
 			c.Node = r.Location.Server
 		}
+		if err := f.Nodes[c.Node].Err; !job.IsFailure(err) { // a dead disk of volumes says nothing about backups
+			c.silence, c.onLostServer = err, f.Lost[c.Node]
+		}
 		switch {
 		case f.GoneServers[c.Node]:
 			c.State = Gone

@@ -61,7 +61,7 @@ func (f Facts) Choose(claim string, all []Copy, r Rule) (Choice, error) {
 		}
 	}
 	if err == nil {
-		return choice, nil
+		return choice, checkServerResponds(choice.Taken, all)
 	}
 	for _, u := range choice.Unasked {
 		err = errors.Join(err, u)

@@ -51,6 +51,9 @@ func (r Rule) wantedBackup(all []Copy) (Copy, error) {
 	if backups[0].State == Gone {
 		return Copy{}, fmt.Errorf("%w in %s on server %s, which %w", errUnreachableBackup, at.Path, at.Server, job.ErrGone)
 	}
+	if at.Server != r.Without {
+		return Copy{}, fmt.Errorf("%w on server %s, which does not respond", errUnreachableBackup, at.Server)
+	}
 	return Copy{}, fmt.Errorf("%w on %s itself", errUnreachableBackup, at.Server)
 }
 
@@ -74,8 +77,11 @@ func InSnapshot(backups []Copy, snapshot string) ([]Copy, error) {
 		name, _, _ = strings.Cut(name, ".snapshot")
 		return name
 	}
-	if found := filter(backups, func(c Copy) bool { return c.IsIn(short(snapshot)) }); len(found) > 0 {
-		return oneSetOf(found, short(snapshot)), nil
+	if named, found := first(backups, func(c Copy) bool { return short(c.Backup.Set) == short(snapshot) }); found {
+		return oneSetOf(backups, named), nil
+	}
+	if twin, found := first(backups, func(c Copy) bool { return c.IsIn(short(snapshot)) }); found {
+		return oneSetOf(backups, twin), nil
 	}
 	found := filter(backups, func(c Copy) bool {
 		return strings.HasPrefix(c.Backup.Set, snapshot+"-") || strings.HasPrefix(c.Backup.Original, snapshot+"-")
@@ -86,7 +92,7 @@ func InSnapshot(backups []Copy, snapshot string) ([]Copy, error) {
 	if slices.ContainsFunc(found, func(c Copy) bool { return c.snapshotName() != found[0].snapshotName() }) {
 		return nil, fmt.Errorf("%s is only the beginning of a name: use a full one, such as %s", snapshot, found[0].Backup.Set)
 	}
-	return oneSetOf(found, found[0].snapshotName()), nil
+	return oneSetOf(backups, found[0]), nil
 }
 
 // checkOneVolume returns an error that offers the newest backup of each volume, if there are several. It prefers

@@ -24,13 +24,17 @@ type application struct {
 func applicationOf(f volumes.Found, r RestoreAllRequest, sets []volumes.Set) application {
 	app := application{RestoreAllRequest: r, found: f, sets: sets}
 	for claim, list := range f.ByClaim {
-		for _, c := range list {
+		for _, c := range copies.MarkAway(list) {
 			pv := f.Facts.Volumes[c.Volume]
 			hasOtherClaim := pv != nil && copies.ClaimOf(pv) != claim
 			if r.covers(claim) && c.Kind == copies.Backup && !hasOtherClaim {
 				app.backups = append(app.backups, c)
 			}
 		}
+	}
+	isOutOfReach := func(c copies.Copy) bool { return c.State == copies.Gone || c.State == copies.Unreachable }
+	if reachable := slices.DeleteFunc(slices.Clone(app.backups), isOutOfReach); r.Snapshot == "" && len(reachable) > 0 {
+		app.backups = reachable
 	}
 	slices.SortFunc(app.backups, func(a, b copies.Copy) int { return b.Backup.Descent().Sequence - a.Backup.Descent().Sequence })
 	return app
