@@ -71,6 +71,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	c.Updates = planned
 	if own, found := e.Machines.Named(cfg.Node.Name); found && stored.Dir != "" {
 		c.Stored.Risk = own.Report.BackupRisk
+		c.Stored.InTurns = backups.TakesTurns(e)
 	}
 	return c
 }

@@ -24,6 +24,8 @@ type Stored struct {
 	Dir string `json:"directory,omitempty"`
 	// Shared is set if that is the directory of the cluster.
 	Shared bool `json:"shared,omitempty"`
+	// InTurns is set if two servers take turns in saving there.
+	InTurns bool `json:"inTurns,omitempty"`
 	// Risk says why that directory does not protect the data.
 	Risk store.Risk `json:"risk,omitempty"`
 	// Target describes the bucket, or is empty without one.
@@ -68,6 +70,8 @@ func (s Stored) placeLine() string {
 	switch {
 	case s.Target != "":
 		return s.Target
+	case s.InTurns && s.Risk != store.InMemory:
+		return s.Dir + " on two servers in turn; for a place outside the cluster, see kelp snapshot setup --help"
 	case s.Risk != "":
 		return s.Dir + "; they are " + s.Risk.Describe() + ": see kelp snapshot setup --help"
 	case s.Shared:

@@ -154,6 +154,9 @@ func CheckPlace(e evidence.Evidence) (list []finding.Finding) {
 		list = append(list, finding.Finding{Level: level, Subject: finding.SubjectSnapshots, Text: text, Next: []string{"set snapshots.dir to a directory on another disk, or configure a bucket"}})
 	}
 	add(store.InMemory, finding.Warning)
+	if len(withDir) == 0 && TakesTurns(e) {
+		return list
+	}
 	if len(withDir) == 0 || len(withoutDir) == 0 {
 		add(store.SameDisk, finding.Note)
 		return list

@@ -83,9 +83,15 @@ func isSetUp(cfg config.Config) bool {
 }
 
 // LacksSecondCopy reports whether a single server keeps all backups, because no other server can take turns with it.
-func LacksSecondCopy(e evidence.Evidence) bool {
+func LacksSecondCopy(e evidence.Evidence) bool { return possibleKeepers(e) == 1 }
+
+// TakesTurns reports whether two servers keep the backups, so that the loss of one disk destroys only some.
+func TakesTurns(e evidence.Evidence) bool { return possibleKeepers(e) > 1 }
+
+// possibleKeepers returns how many servers could take turns. It is 0 if that is unknown, or if there is no need.
+func possibleKeepers(e evidence.Evidence) int {
 	if !e.Server || e.API.Fault() != "" || e.Lacks("nodes") || Off(e) || isSetUp(e.Config) {
-		return false
+		return 0
 	}
 	keepers := 0
 	for i := range e.Cluster.Nodes {
@@ -96,7 +102,7 @@ func LacksSecondCopy(e evidence.Evidence) bool {
 	if keepers == 0 { // then any two servers take turns
 		keepers = len(e.AllMachines().Servers())
 	}
-	return keepers < 2
+	return max(keepers, 1)
 }
 
 // checkOmitted reports a claim that backups leave out although it is not excluded. That needs attention only if kelp
