@@ -44,10 +44,17 @@ func TestLastLineNamesWhatIsUnprotectedWithoutAnAlert(t *testing.T) {
 		s.Standby = &volumelist.StandbyStatus{Node: "b", Current: current}
 		return s
 	}
+	elsewhereAgo := func(age time.Duration) volumelist.Status {
+		s := backedUp(own, repository.Location{Server: "b", Path: "/backups"})
+		s.Usable[0].Time, s.Usable[1].Time = noon, noon.Add(-age)
+		return s
+	}
 	for name, c := range map[string]struct {
 		volume volumelist.Status
 		want   string
 	}{
+		"in turns":           {elsewhereAgo(6 * time.Hour), "all is well"},
+		"there last week":    {elsewhereAgo(7 * 24 * time.Hour), noCopy},
 		"new volume":         {backedUp(), "all is well; unprotected: shop/db without a backup"},
 		"static volume":      {volumelist.Status{Claim: "shop/db", Omitted: "static", Includable: true}, "all is well; unprotected: shop/db without a backup"},
 		"excluded":           {volumelist.Status{Claim: "shop/db", Excluded: true}, "all is well"},

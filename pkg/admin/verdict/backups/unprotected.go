@@ -5,6 +5,9 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/robfig/cron/v3"
 
 	"github.com/kelp-project/kelp/pkg/admin/finding"
 	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
@@ -20,7 +23,7 @@ import (
 type Unprotected struct {
 	// NoBackup are the claims without a backup that a restore would take.
 	NoBackup []string `json:"noBackup,omitempty"`
-	// NoCopy are the other claims whose backups are all on the machine of their volume, and that have no standby copy.
+	// NoCopy are the other claims whose recent backups are all on the machine of their volume, and that have no standby copy.
 	NoCopy []string `json:"noCopyOnAnotherMachine,omitempty"`
 	// NoSheet is set if backups go to a bucket or directory, and no full recovery sheet has the current token.
 	NoSheet bool `json:"noRecoverySheet,omitempty"`
@@ -50,8 +53,16 @@ func hasCopyElsewhere(e evidence.Evidence, s volumelist.Status) bool {
 	return slices.ContainsFunc(s.Usable, func(b repository.Stored) bool {
 		at := b.Repository.Location
 		isRemote := remote != "" && path.Clean(at.Path) == path.Clean(remote)
-		return at.InBucket() || at.Server != s.Node || isRemote
+		isElsewhere := at.InBucket() || at.Server != s.Node || isRemote
+		return isElsewhere && !isLeftBehind(e.Config.Snapshots, b.Time, s.Usable[0].Time)
 	})
+}
+
+// isLeftBehind reports whether a backup is in a place that gets no new ones. Two servers that take turns are one
+// period apart, or two after a failed snapshot.
+func isLeftBehind(cfg config.Snapshots, backup, newest time.Time) bool {
+	schedule, err := cron.ParseStandard(cfg.Schedule)
+	return err == nil && newest.After(schedule.Next(schedule.Next(schedule.Next(backup))))
 }
 
 // String returns the end of the last line of the status, or "".
