@@ -36,9 +36,9 @@ func volumesOf(e store.Entry) string {
 
 // checkVolumesSaved returns an error if a snapshot that was to have all volumes lacks a consistent backup of some.
 func checkVolumesSaved(e store.Entry) error {
-	lacksRoom := e.Volumes != nil && e.Volumes.NoRoom > 0
+	lacksSome := e.Volumes != nil && e.Volumes.Lacking+e.Volumes.NoRoom > 0
 	switch {
-	case e.NeedsRetry(), lacksRoom:
+	case e.VolumesFailed, lacksSome:
 		return hint.Wrap(fmt.Errorf("snapshot %s was saved, but lacks volumes", e.Name), "kelp volume list shows the last backup of each volume")
 	case e.LacksVolumes():
 		return hint.Wrap(fmt.Errorf("snapshot %s was saved, but has backups of volumes that are not consistent", e.Name), "kelp volume list shows the cause for each volume")

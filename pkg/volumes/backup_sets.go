@@ -45,7 +45,7 @@ func (s *Set) Add(v Volume, b Backup) {
 	s.Volumes++
 	s.Bytes += b.Bytes
 	if b.FreezeFailed() {
-		s.NotConsistent = append(s.NotConsistent, Lack{Claim: v.Name(), Node: v.Node(), Reason: b.NotConsistent})
+		s.NotConsistent = append(s.NotConsistent, Lack{Claim: v.Name(), Node: v.Node(), Reason: b.NotConsistent, NoPod: b.FoundNoPod()})
 	}
 }
 
@@ -56,6 +56,8 @@ type Lack struct {
 	Reason string `json:"reason"`
 	// NoRoom is set if the volume was not tried, because it does not fit into the directory.
 	NoRoom bool `json:"noRoom,omitempty"`
+	// NoPod is set if the backup is not consistent because it found no pod to freeze.
+	NoPod bool `json:"noPod,omitempty"`
 }
 
 // InPlace reports whether the location of a set shows one of its repositories, or the set has none.

@@ -18,6 +18,7 @@ import (
 type keeperCluster struct {
 	servers []*scenario.Server // the oldest first
 	claims  []string
+	lost    []string
 }
 
 // Three servers have no settings for backups. Each of them in turn is destroyed with its disk, and no volume is lost.
@@ -185,6 +186,11 @@ func (c *keeperCluster) lose(t *testing.T, victim *scenario.Server) {
 		}
 		return err
 	})
+	const copyOut = "timeout 5m kelp volume restore %s --snapshot %s --to copy --node %s 2>&1; kelp kubectl delete pvc copy"
+	if len(c.lost) == 1 { // the first server has saved the snapshot, and is only known to be down
+		t.Log(running.MustShell(t, fmt.Sprintf(copyOut, c.claims[1], saved+"-"+victim.Name, running.Name)))
+	}
+	c.lost = append(c.lost, victim.Name)
 	running.MustShell(t, "kelp node evict "+victim.Name)
 	t.Log(running.MustShell(t, "timeout 5m kelp volume restore --lost 2>&1"))
 	for _, claim := range c.claims {

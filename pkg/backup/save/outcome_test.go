@@ -27,6 +27,7 @@ func TestOnlyCompleteAndUploadedSnapshotsSucceed(t *testing.T) {
 	}{
 		"complete":       {change: func(*store.Entry) {}, success: true},
 		"lacks a volume": {change: func(e *store.Entry) { e.Volumes = &snapshotfile.Volumes{Lacking: 1} }, retried: true},
+		"found no pod":   {change: func(e *store.Entry) { e.Volumes = &snapshotfile.Volumes{NotConsistent: 1, Unfrozen: true} }, retried: true},
 		"lacks all":      {change: func(e *store.Entry) { e.VolumesFailed = true }, retried: true},
 		"failed freeze":  {change: func(e *store.Entry) { e.Volumes = &snapshotfile.Volumes{Count: 1, NotConsistent: 1} }},
 		"lacks an image": {change: func(e *store.Entry) { e.LacksImages = []string{"shop"} }},

@@ -38,6 +38,7 @@ type Scheduler struct {
 	save       func(context.Context, Source, Request) (store.Entry, error)
 	peers      func(context.Context, Source) ([]server, error)
 	orders     *orders
+	refused    refusals
 	hasBackups atomic.Bool // several scheduled snapshots in the directory have volumes
 	// These announce new settings.
 	wakeSync, wakeRun wakeup.Signal

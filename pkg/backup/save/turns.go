@@ -95,12 +95,22 @@ func (s *Scheduler) saveInTurn(ctx context.Context, c *apiClient, from Source, r
 		return e, nil, err
 	}
 	defer s.readTurns(ctx, c)
-	return s.currentTurns().take(servers, from.Node, func(next server) (store.Entry, error) {
+	save := func(next server) (store.Entry, error) {
 		if next.name == from.Node {
 			return s.saveAndPublish(ctx, r)
 		}
 		return saveOn(ctx, from, next, r)
-	})
+	}
+	e, passed, err = s.currentTurns().take(servers, from.Node, save)
+	if err != nil {
+		return e, passed, err
+	}
+	if next, isNeeded := s.refused.standIn(servers, e); isNeeded {
+		if _, err := save(next); err != nil {
+			log.G(ctx).WithError(err).Warn("failed to save snapshot on a server with more room")
+		}
+	}
+	return e, passed, nil
 }
 
 // readTurns records the snapshots of all servers, and returns the servers. It returns none if this server saves all

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
@@ -214,5 +215,29 @@ func TestOrderIsSavedOnceAndItsCopyIsDeletedWithTheOriginal(t *testing.T) {
 	}
 	if state := s.orders.follow(ctx, order{ID: "before a restart", Repeated: true}); state.Error == "" {
 		t.Errorf("an order that the server has forgotten is %+v", state)
+	}
+}
+
+func TestThirdServerStandsInForKeeperWithLessRoom(t *testing.T) {
+	t.Parallel()
+	var r refusals
+	for i, step := range []struct {
+		servers, keeper string
+		refused         int
+		want            string
+	}{
+		{"abc", "b", 1, ""}, {"abc", "a", 0, ""}, {"abc", "b", 1, "c"},
+		{"abC", "b", 1, ""},
+		{"abc", "a", 1, ""}, {"abc", "b", 1, ""}, // it fits on neither
+	} {
+		e := entry("kelp", store.Scheduled, step.keeper, 0)
+		e.Volumes = &snapshotfile.Volumes{NoRoom: step.refused}
+		got := ""
+		if next, isNeeded := r.standIn(serversNamed(step.servers), e); isNeeded {
+			got = next.name
+		}
+		if got != step.want {
+			t.Errorf("step %d: the stand-in is %q, want %q", i, got, step.want)
+		}
 	}
 }

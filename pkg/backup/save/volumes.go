@@ -46,6 +46,7 @@ func saveVolumes(ctx context.Context, from Source, r Request) (_ *snapshotfile.V
 	}
 	for _, l := range set.NotConsistent {
 		missing = append(missing, fmt.Sprintf("a consistent backup of %s on node %s: %s", l.Claim, l.Node, l.Reason))
+		saved.Unfrozen = saved.Unfrozen || l.NoPod
 	}
 	return saved, missing
 }

@@ -69,19 +69,21 @@ func (m Metadata) LacksVolumes() bool {
 	return hasFailedFreeze || m.NeedsRetry()
 }
 
-// NeedsRetry reports whether the snapshot lacks volumes that another attempt can add. A failed freeze does not count:
-// it would probably fail again, and each attempt stops the pods.
+// NeedsRetry reports whether the snapshot lacks volumes that another attempt can add. A freeze that has timed out does
+// not count: it would probably fail again, and each attempt stops the pods.
 func (m Metadata) NeedsRetry() bool {
 	if m.Volumes == nil {
 		return m.VolumesFailed
 	}
-	return m.Volumes.Lacking > 0
+	return m.Volumes.Lacking > 0 || m.Volumes.Unfrozen
 }
 
 // Volumes describes the backups of volumes that belong to a snapshot. Their data is not in the file.
 type Volumes struct {
 	// NotConsistent is how many backups in Count are not consistent, because their freeze has failed.
 	NotConsistent int `json:"notConsistent,omitempty"`
+	// Unfrozen is set if one of them has frozen no pod, as when the pod started during the backup.
+	Unfrozen bool `json:"unfrozen,omitempty"`
 
 	Name    string `json:"name"` // of their record in the cluster state
 	Count   int    `json:"count"`

@@ -15,6 +15,9 @@ type Consistency struct {
 // FreezeFailed reports whether the backup is not consistent although no pod has chosen that.
 func (c Consistency) FreezeFailed() bool { return c.NotConsistent != "" && !c.OptedOut }
 
+// FoundNoPod reports whether the backup is not consistent because no pod was running when it began.
+func (b Backup) FoundNoPod() bool { return b.FreezeFailed() && b.Method == "idle" }
+
 // HasFrozen reports whether pods may have been frozen for the backup.
 func (b Backup) HasFrozen() bool { return b.FreezeFailed() || strings.HasSuffix(b.Method, "freeze") }
 
