@@ -80,6 +80,10 @@ func TestDoctorSaysThatBackupsShareTheFateOfTheData(t *testing.T) {
 	for risk, level := range map[store.Risk]finding.Level{store.SameDisk: finding.Note, store.InMemory: finding.Warning} {
 		e := healthy()
 		e.Machines.List = []evidence.Machine{{Name: "b", Server: true, Report: evidence.Report{BackupRisk: risk}}}
+		if text := printed(t, Diagnose(e)); inOrder(text, []string{store.SameDisk.Describe()}) {
+			t.Errorf("%s: two servers take turns, and the doctor says\n%s", risk, text)
+		}
+		e.Config.Snapshots.Dir = "/srv/backups"
 		r := Diagnose(e)
 		text := printed(t, r)
 		if !inOrder(text, []string{string(level), "the backups on b are " + risk.Describe()}) || (r.Concerns != "") != (level == finding.Warning) {
