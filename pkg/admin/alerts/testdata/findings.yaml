@@ -2267,7 +2267,7 @@
 - level: note
   subject: volumes
   text: the volume of PersistentVolumeClaim shop/data does not fit into the backups
-  cause: its backup needs about 40 GiB in /var/lib/kelp/server/snapshots on server-1, and 12 GiB are left of the 14 GiB that backups may use, which is half of the free space; free some space, choose another place with kelp snapshot setup, or annotate the claim with backup.kelp.io/exclude=true
+  cause: <its backup needs about 40 GiB in /var/lib/kelp/server/snapshots on server-1, and 12 GiB are left before the reserve of the disk>
 - level: warning
   subject: volumes
   text: the volume of PersistentVolumeClaim shop/db cannot be backed up on node agent-1
