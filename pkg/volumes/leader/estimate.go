@@ -37,6 +37,7 @@ func (c *controller) estimate(ctx context.Context, op *operation.Operation) erro
 	for _, v := range list {
 		result.Needs = append(result.Needs, operation.Need{Claim: v.Name(), Bytes: used[v.Name()]})
 	}
+	isExact := true // the size of a volume can be far more than its backup needs, so no history goes because of it
 	for i, v := range slices.Backward(list) {
 		need := &result.Needs[i]
 		if need.Bytes == 0 || result.Total() <= request.Room {
@@ -46,11 +47,12 @@ func (c *controller) estimate(ctx context.Context, op *operation.Operation) erro
 		exact, err := c.growthOf(ctx, v, request.To)
 		if err != nil {
 			log.G(ctx).WithError(err).WithField("name", v.Name()).Debug("failed to estimate backup of volume")
+			isExact = false
 			continue
 		}
 		need.Bytes = min(max(exact, 0), need.Bytes)
 	}
-	if result.Total() > request.Room && len(request.Expendable) > 0 {
+	if isExact && result.Total() > request.Room && len(request.Expendable) > 0 {
 		if result.Freeable, err = c.freeable(ctx, request); err != nil {
 			return err
 		}
