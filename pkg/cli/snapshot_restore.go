@@ -149,15 +149,7 @@ func restoreSnapshot(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(c.App.Writer, "restored %s. Start kelp now.", r.File)
-	if len(r.Kept) > 0 {
-		fmt.Fprint(c.App.Writer, " Backups of the old data:")
-	}
-	for _, path := range r.Kept {
-		fmt.Fprint(c.App.Writer, "\n  "+path)
-	}
-	_, err = fmt.Fprint(c.App.Writer, "\n", r.Report)
-	return err
+	return printRestoredCluster(c.App.Writer, r)
 }
 
 // restoreOptions returns the choices in the flags and the argument.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/containerd/log"
@@ -209,30 +208,4 @@ func saveCurrent(ctx context.Context, to Target) (store.Entry, error) {
 		log.G(ctx).WithError(err).Warn("failed to save a snapshot of the current data, keeping its files only")
 	}
 	return live, ctx.Err()
-}
-
-// swap replaces the datastore by the one that was built, and writes the record.
-func swap(ctx context.Context, to Target, next fencing.Epoch, r Record) (_ Record, err error) {
-	kind := to.Datastore.Kind()
-	if r.Kept, err = to.Datastore.SwapTo(next); err != nil {
-		return Record{}, err
-	}
-	if len(r.Kept) > 0 {
-		log.G(ctx).WithField("path", strings.Join(r.Kept, " ")).WithField("name", kind).Info("restored snapshot, old data is in the backup directories")
-	} else {
-		log.G(ctx).WithField("name", kind).Info("restored snapshot")
-	}
-	// The snapshot can be that of a cluster with other settings.
-	for _, file := range []string{to.Paths.WorkingInputs, to.Paths.LastConfig} {
-		if err := atomicfile.Remove(file); err != nil {
-			return r, err
-		}
-	}
-	// The version file is about the data that was replaced, which can be that of a newer release.
-	if datadir.Established(to.Paths) {
-		if err := datadir.WriteVersion(to.Paths); err != nil {
-			return r, err
-		}
-	}
-	return r, atomicfile.WriteJSON(to.Paths.Restored, r)
 }
