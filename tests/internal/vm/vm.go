@@ -23,9 +23,10 @@ type Spec struct {
 }
 
 // emulators has the command and the serial port of each architecture. The processors lack what is
-// slow in emulation: AVX, fast string instructions, pointer authentication and SVE.
+// slow in emulation: AVX, fast string instructions, pointer authentication and SVE. With QEMU 7.2, a guest's
+// kernel has crashed with corrupt flags right after cmpxchg16b, which Linux and Go can do without.
 var emulators = map[string]struct{ command, console string }{
-	"amd64": {"qemu-system-x86_64 -cpu Westmere", "ttyS0"},
+	"amd64": {"qemu-system-x86_64 -cpu Westmere,-cx16", "ttyS0"},
 	"arm64": {"qemu-system-aarch64 -machine virt -cpu cortex-a53", "ttyAMA0"},
 }
 
