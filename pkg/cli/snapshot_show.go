@@ -1,17 +1,20 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/backup/deletions"
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/backup/restore"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/apiserver"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -80,17 +83,26 @@ func showObject(c *cli.Context, s *objects.Snapshot, query objects.Query) error 
 
 // withObjects opens the snapshot in the first argument.
 func withObjects(c *cli.Context, cfg config.Config, do func(*objects.Snapshot) error) error {
+	return withSnapshot(c, cfg, c.Args().First(), do)
+}
+
+// withSnapshot opens the snapshot with a name, a path or a URL.
+func withSnapshot(c *cli.Context, cfg config.Config, source string, do func(*objects.Snapshot) error) error {
 	configured, err := orRegisteredAddresses(validConfig(c)) // a drill may read the bucket
 	if err != nil {
 		return err
 	}
+	defer func(outer context.Context) { c.Context = outer }(c.Context)
 	ctx, stop := process.Setup(config.Log{Level: config.LogError, Format: cfg.Log.Format}, cfg.Debug) // a file of etcdctl starts a datastore
 	defer stop()
 	c.Context = ctx
 	ring := backup.KeyringOf(cfg)
-	dir := store.OwnerOf(cfg).Located().DirWith(c.Args().First())
-	from := store.Places{Dir: dir, S3: configured.S3, Keys: ring, API: func() (kubernetes.Interface, error) { return apiClient(cfg) }}
-	return from.WithFile(ctx, c.Args().First(), func(file string) error {
+	withFile := deletions.NewClient(cfg).WithFile
+	if deletions.NamespaceOf(source) == "" || atomicfile.Exists(source) {
+		dir := store.OwnerOf(cfg).Located().DirWith(source)
+		withFile = store.Places{Dir: dir, S3: configured.S3, Keys: ring, API: func() (kubernetes.Interface, error) { return apiClient(cfg) }}.WithFile
+	}
+	return withFile(ctx, source, func(file string) error {
 		file, remove, err := restore.Convert(ctx, restore.TargetOf(cfg), file)
 		if err != nil {
 			return err

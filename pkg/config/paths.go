@@ -45,6 +45,7 @@ type Paths struct {
 	Recovery       string // steps of a restore that remain for the running server
 	SecretSettings string // copy of the secret settings that servers share, 0600
 	Snapshots      string // default directory of snapshots
+	DeletedObjects string // directory of the snapshots of namespaces from before deletions
 	History        string // directory of what this server has recorded as the leader
 	UnsharedAlerts string // alerts that this server has sent without a quorum
 	Removed        string // exists if the server was removed from its cluster
@@ -128,6 +129,7 @@ func (c Config) Paths() Paths {
 		Recovery:       data("server", "db", "recovery.json"),
 		SecretSettings: data("server", "db", "secret-settings.json"),
 		Snapshots:      data("server", "snapshots"),
+		DeletedObjects: data("server", "deleted-objects"),
 		History:        data("server", "history"),
 		UnsharedAlerts: data("server", "unshared-alerts.json"),
 		Removed:        data("server", "removed"),

@@ -27,6 +27,9 @@ func check(to Target, file string) (*snapshotfile.Snapshot, bundle.Keys, error) 
 		return nil, nil, errors.New("snapshots cannot be restored into an external datastore: use its own tools, or remove datastore.endpoint to restore into a local datastore")
 	}
 	s, keys, err := to.Keys.Decrypt(file)
+	if err == nil && s.Namespace != "" {
+		err = snapshotfile.ErrOneNamespace(file, s.Namespace)
+	}
 	if err == nil {
 		err = checkVersion(s)
 	}

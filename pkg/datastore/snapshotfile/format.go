@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // Format is the format that is written. Newer ones cannot be read.
@@ -61,6 +62,14 @@ type Metadata struct {
 	// Twins are the other servers that have saved this snapshot, too. There, Original is its name without extensions.
 	Twins    []string `json:"twins,omitempty"`
 	Original string   `json:"original,omitempty"`
+	// Namespace is set if the snapshot contains only that namespace, and the cluster-wide objects that it needs.
+	Namespace string `json:"namespace,omitempty"`
+}
+
+// ErrOneNamespace returns the error for a restore of the cluster from a snapshot of one namespace.
+func ErrOneNamespace(snapshot, namespace string) error {
+	return hint.Wrap(fmt.Errorf("snapshot %s contains only namespace %s, so the cluster cannot be restored from it", snapshot, namespace),
+		"restore its objects with: kelp snapshot restore --namespace "+namespace)
 }
 
 // LacksVolumes reports whether the snapshot has fewer consistent backups of volumes than it was to have.
