@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/recorder"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/admin/remote"
+	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/failover"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/controlplane/denials"
@@ -61,6 +62,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		{provision.ServerPath, p.forServers(provision.ServerPath, provision.NodePath, provision.NewVolumes(s.config.Paths().LocalStorage)), []string{http.MethodGet, http.MethodPut, http.MethodDelete}},
 		filesEndpoint(s),
 		ordersEndpoint(s),
+		{save.SnapshotsPath, onlyServers(http.HandlerFunc(s.snapshots.ServeSnapshots)), get},
 		backupSetupEndpoint(s),
 		s.volumes.jobs(p),
 		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},

@@ -5,17 +5,14 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
-	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
@@ -58,18 +55,13 @@ func (p Places) WithFile(ctx context.Context, source string, use func(file strin
 	if name == "" {
 		return cmp.Or(err, missing)
 	}
-	// The spare directory is not /tmp, which can be in memory.
-	downloads := filepath.Join(disk.TempDir(p.Keys.Paths.Temp, "/var/tmp"), "kelp-snapshot-*")
-	_ = RemoveAbandoned(downloads, time.Now()) // they only take space
-	f, err := os.CreateTemp(filepath.Split(downloads))
-	if err != nil {
-		return fmt.Errorf("download snapshot: %w", err)
+	download := func(f *os.File) error {
+		if err := b.copyTo(ctx, name, f); err != nil {
+			return fmt.Errorf("download snapshot from %s: %w", b.URL(name), err)
+		}
+		return nil
 	}
-	defer os.Remove(f.Name())
-	if err := cmp.Or(b.copyTo(ctx, name, f), f.Close()); err != nil {
-		return fmt.Errorf("download snapshot from %s: %w", b.URL(name), err)
-	}
-	return use(f.Name())
+	return WithDownload(p.Keys.Paths, download, use)
 }
 
 // find returns the full name of a copy, or of the newest one for "". It is "" if there is none.
