@@ -1,13 +1,12 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"io"
-	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/kelp-project/kelp/pkg/backup/namespace"
@@ -15,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
+	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 )
@@ -30,7 +30,7 @@ func checkRestoreScope(c *cli.Context) error {
 		}
 		return nil
 	}
-	for _, flag := range []string{"keep-servers", "remove-agents", "roll-back-volumes", "drill", "drill-allow", "take-over"} {
+	for _, flag := range []string{"keep-servers", "remove-agents", "drill", "drill-allow", "take-over"} {
 		if c.IsSet(flag) {
 			return fmt.Errorf("--%s cannot be used with --namespace: it is for a restore of the whole cluster", flag)
 		}
@@ -42,14 +42,20 @@ func checkRestoreScope(c *cli.Context) error {
 }
 
 func restoreNamespace(c *cli.Context, cfg config.Config) error {
-	r := namespace.Request{Namespace: c.String("namespace"), DryRun: c.Bool("dry-run"), AllowEmpty: c.Bool("allow-empty-volumes"), Progress: progressTo(c.App.ErrWriter)}
-	r.Questions = volumeQuestions(c, cfg)
+	r := namespace.Request{
+		Namespace: c.String("namespace"), DryRun: c.Bool("dry-run"), AllowEmpty: c.Bool("allow-empty-volumes"),
+		RollBack: c.Bool("roll-back-volumes"), KeepNewerData: c.Bool("keep-newer-data"),
+		Questions: volumeQuestions(c, cfg), Progress: progressTo(c.App.ErrWriter),
+	}
 	if r.DryRun {
 		r.Confirm = nil // a dry run changes nothing
 	}
 	var err error
 	if r.Prefer, err = preference(c, copies.PreferBackup); err != nil {
 		return err
+	}
+	if r.RollBack && r.Prefer == copies.PreferNewest {
+		return errors.New("--prefer newest cannot be used with --roll-back-volumes, which takes backups")
 	}
 	if r.API, err = restoreClients(cfg); err != nil {
 		return err
@@ -58,55 +64,62 @@ func restoreNamespace(c *cli.Context, cfg config.Config) error {
 		return err
 	}
 	defer r.Volumes.Close()
-	return withObjects(c, cfg, func(s *objects.Snapshot) error {
-		results, err := namespace.Restore(c.Context, s, r)
-		switch {
-		case c.Context.Err() != nil, errors.Is(err, errDeclined):
-			return hint.New("interrupted", "run the command again to continue")
-		case err != nil:
-			return err
-		}
-		return printRestored(c.App.Writer, r, results)
-	})
+	ctx, stop := process.Setup(config.Log{Level: config.LogError, Format: cfg.Log.Format}, cfg.Debug)
+	defer stop()
+	c.Context = ctx
+	err = restoreState(c, cfg, r)
+	if ctx.Err() != nil || errors.Is(err, errDeclined) {
+		return hint.New("interrupted", "run the command again to continue")
+	}
+	return err
 }
 
-// printRestored lists the objects, those that need attention last. It returns an error if one has failed.
-func printRestored(w io.Writer, r namespace.Request, results []namespace.Result) error {
-	var counts []string
-	failed, subject, failure := false, "Namespace "+r.Namespace, "namespace "+r.Namespace+" cannot be restored completely"
-	if r.Namespace == "" {
-		subject, failure = "All namespaces", "not all objects were created"
+// restoreState restores the state in the named snapshot, or else that before the last loss.
+func restoreState(c *cli.Context, cfg config.Config, r namespace.Request) error {
+	var err error
+	if r.History, err = historyOf(c, cfg, r); err != nil {
+		return err
 	}
-	for _, outcome := range []namespace.Outcome{namespace.Unchanged, namespace.Created, namespace.Skipped, namespace.Conflict, namespace.Failed} {
-		count := 0
-		for _, result := range results {
-			if result.Outcome != outcome {
-				continue
-			}
-			count++
-			line := strings.TrimSuffix(result.String()+": "+strings.Join(result.Notes, "; "), ": ")
-			if r.Namespace == "" && result.Namespace != "" {
-				line = result.Namespace + " " + line
-			}
-			fmt.Fprintf(w, "%-9s  %s\n", outcome, printable.Line(line))
-		}
-		if count > 0 {
-			counts, failed = append(counts, fmt.Sprintf("%s: %d", outcome, count)), outcome == namespace.Failed
-		}
+	var last namespace.Last
+	if c.Args().Present() {
+		last.State, err = namedState(c, cfg, r)
+	} else {
+		last, err = r.History.LastIn(c.Context, r.API)
 	}
-	if r.Namespace != "" && slices.ContainsFunc(results, func(result namespace.Result) bool { return result.OutlastsSnapshot }) {
-		fmt.Fprintln(w, "The volumes can have data that is newer than the snapshot. If you have updated the application since the snapshot, "+
-			"its older version starts with that data, so repeat the update right after the restore.")
+	if err != nil {
+		return err
 	}
-	fmt.Fprintf(w, "%s (%s)\n", subject, strings.Join(counts, ", "))
-	if r.DryRun && slices.ContainsFunc(results, func(result namespace.Result) bool { return result.HasNewerData }) {
-		fmt.Fprintln(w, "Some claims have newer data than they would get. With --prefer newest, they get that.")
+	results, err := namespace.Restore(c.Context, last.State, r)
+	if err != nil {
+		return err
 	}
-	if r.DryRun {
-		fmt.Fprintln(w, "This was a dry run: nothing was changed.")
+	return printRestored(c.App.Writer, r, results, closingLines(r, last, results, c.Args().Present())...)
+}
+
+func historyOf(c *cli.Context, cfg config.Config, r namespace.Request) (*namespace.History, error) {
+	system, err := r.API.Kube.CoreV1().Namespaces().Get(c.Context, metav1.NamespaceSystem, metav1.GetOptions{})
+	if err != nil {
+		return nil, hint.Wrap(fmt.Errorf("restore namespace %s: %w", r.Namespace, err), namespace.NeedsCluster)
 	}
-	if failed {
-		return hint.New(failure, "fix what has failed, and run the command again")
+	warn := func(err error) { fmt.Fprintf(c.App.ErrWriter, "warning: %s\n", printable.Line(err.Error())) }
+	open := func(ctx context.Context, file string, use func(*objects.Snapshot) error) error {
+		return openSnapshot(ctx, cfg, file, use)
 	}
-	return nil
+	sources, failed := namespace.Sources(c.Context, cfg, string(system.UID), r.Namespace, open)
+	for _, err := range failed {
+		warn(err)
+	}
+	return namespace.NewHistory(r.Namespace, sources, warn), nil
+}
+
+func namedState(c *cli.Context, cfg config.Config, r namespace.Request) (namespace.State, error) {
+	state, found, err := r.History.Named(c.Context, c.Args().First())
+	if found {
+		return state, err
+	}
+	err = withObjects(c, cfg, func(s *objects.Snapshot) error {
+		state, err = namespace.ReadState(c.Context, s, r.Namespace)
+		return err
+	})
+	return state, err
 }

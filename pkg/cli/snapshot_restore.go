@@ -25,11 +25,11 @@ import (
 
 func restoreCommand() *cli.Command {
 	return &cli.Command{
-		Name: "restore", Usage: "Restore the cluster or one namespace from a snapshot", ArgsUsage: "NAME|FILE|s3://BUCKET/FOLDER[/NAME]",
+		Name: "restore", Usage: "Restore the cluster or one namespace from a snapshot", ArgsUsage: "[NAME|FILE|s3://BUCKET/FOLDER[/NAME]]",
 		Description: `With --namespace, creates the missing objects and volumes of that namespace in the running cluster.
-Objects that exist are kept, and listed as conflicts if they differ. It is safe to repeat, and exits
-with status 1 if an object or a volume failed. If a volume has a newer copy than its backup in the
-snapshot, as in the trash, a terminal proposes that. A script gets the backup and a note.
+Without a snapshot, it undoes the last deletion. Each volume gets its newest copy. Objects that exist
+are kept, and listed as conflicts if they differ. It is safe to repeat, and exits with status 1 if an
+object or a volume failed.
 
 Otherwise kelp must be stopped. The restore replaces the datastore, and keeps a backup and a
 snapshot of the old one. Start kelp afterwards.
@@ -46,7 +46,7 @@ The next start gives each volume that is missing or was on a lost machine its ne
 
 Examples:
   # Get a deleted namespace back, with the newest data of its volumes
-  kelp snapshot restore before-change-server-1-20270102t030405z.snapshot.zst --namespace shop --prefer newest
+  kelp snapshot restore --namespace shop
 
   # Restore a snapshot on this server
   systemctl stop kelp
@@ -62,7 +62,7 @@ Examples:
 			&cli.StringFlag{Name: "namespace", Aliases: []string{"n"}, Usage: "Restore only this `NAMESPACE`, while kelp runs"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "With --namespace, only list what the restore would do", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "allow-empty-volumes", Usage: "With --namespace, give empty volumes to claims whose data is gone", DisableDefaultText: true},
-			preferFlag(copies.PreferBackup, "backup with --namespace, otherwise newest"),
+			preferFlag(copies.PreferBackup, "newest"),
 			&cli.BoolFlag{Name: "keep-servers", Usage: "On a new machine, keep the other servers in the cluster, because they still exist", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "remove-agents", Usage: "Remove all agents from the cluster, because they are lost, and restore their volumes on this node", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "roll-back-volumes", Usage: "Also replace the data of volumes that still exist", DisableDefaultText: true},
@@ -97,11 +97,11 @@ func restoreSnapshot(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.NArg() != 1 {
-		return hint.New("kelp snapshot restore takes one snapshot", "kelp snapshot list shows them")
-	}
-	if c.IsSet("namespace") {
+	if c.IsSet("namespace") && c.NArg() <= 1 {
 		return loading(loadOnServer, restoreNamespace)(c)
+	}
+	if c.NArg() != 1 {
+		return hint.New("kelp snapshot restore takes one snapshot, or --namespace", "kelp snapshot list shows the snapshots")
 	}
 	opts, err := restoreOptions(c)
 	if err != nil {

@@ -102,16 +102,19 @@ func withSnapshot(c *cli.Context, cfg config.Config, source string, do func(*obj
 		dir := store.OwnerOf(cfg).Located().DirWith(source)
 		withFile = store.Places{Dir: dir, S3: configured.S3, Keys: ring, API: func() (kubernetes.Interface, error) { return apiClient(cfg) }}.WithFile
 	}
-	return withFile(ctx, source, func(file string) error {
-		file, remove, err := restore.Convert(ctx, restore.TargetOf(cfg), file)
-		if err != nil {
-			return err
-		}
-		defer remove()
-		s, err := objects.Open(ctx, ring, file, apiserver.UserEncryptionFile(cfg))
-		if err != nil {
-			return err
-		}
-		return do(s)
-	})
+	return withFile(ctx, source, func(file string) error { return openSnapshot(ctx, cfg, file, do) })
+}
+
+// openSnapshot calls do with the content of a file.
+func openSnapshot(ctx context.Context, cfg config.Config, file string, do func(*objects.Snapshot) error) error {
+	file, remove, err := restore.Convert(ctx, restore.TargetOf(cfg), file)
+	if err != nil {
+		return err
+	}
+	defer remove()
+	s, err := objects.Open(ctx, backup.KeyringOf(cfg), file, apiserver.UserEncryptionFile(cfg))
+	if err != nil {
+		return err
+	}
+	return do(s)
 }

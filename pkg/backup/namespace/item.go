@@ -18,6 +18,7 @@ const (
 	Created   Outcome = "created"
 	Unchanged Outcome = "unchanged" // it exists as in the snapshot
 	Conflict  Outcome = "conflict"  // it exists, and differs
+	Replaced  Outcome = "replaced"  // a claim that exists, and gets the data of the snapshot
 	Skipped   Outcome = "skipped"
 	Failed    Outcome = "failed"
 )
@@ -27,9 +28,7 @@ type Result struct {
 	objects.Entry
 	Outcome Outcome
 	Notes   []string
-	// HasNewerData is set for a claim that gets older data than --prefer newest would give it.
-	HasNewerData bool
-	// OutlastsSnapshot is set for a claim that gets other data than its backup in the snapshot.
+	// OutlastsSnapshot is set for a claim to which the restore gives data from after the snapshot.
 	OutlastsSnapshot bool
 }
 
@@ -52,6 +51,12 @@ type item struct {
 	otherVolume bool
 	// liveVolume is the volume that a claim names in the cluster.
 	liveVolume string
+	// waits is set for a claim that was created again, and has no volume yet.
+	waits bool
+	// rollsBack is set for a claim whose current data is replaced.
+	rollsBack bool
+	// outlasts is set for a claim that gets data from after the snapshot.
+	outlasts bool
 
 	uid         types.UID // in the cluster, "" if it is missing
 	unfinished  bool      // it lacks its owners and managers

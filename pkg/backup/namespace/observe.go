@@ -2,7 +2,6 @@ package namespace
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,39 +11,10 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/kelp-project/kelp/pkg/backup/objects"
-	"github.com/kelp-project/kelp/pkg/internal/hint"
-	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
-
-var errDeleting = errors.New("it is still being deleted")
 
 func (r *run) api(it *item) dynamic.ResourceInterface {
 	return r.API.Dynamic.Resource(it.GroupVersionResource()).Namespace(it.Namespace)
-}
-
-// awaitNamespace waits while the namespace is being deleted, and reports whether it exists.
-func (r *run) awaitNamespace(ctx context.Context) (exists bool, err error) {
-	timeout := poll.Until(ctx, patience, func(context.Context) error {
-		var live *corev1.Namespace
-		live, err = r.API.Kube.CoreV1().Namespaces().Get(ctx, r.Namespace, metav1.GetOptions{})
-		exists = err == nil && live.DeletionTimestamp == nil
-		switch {
-		case exists || err != nil:
-			return nil
-		case r.DryRun:
-			r.items[0].note("%v, and the restore waits for that", errDeleting)
-			return nil
-		}
-		r.Progress.Stepf("waiting for the deletion of namespace %s to finish", r.Namespace)
-		return errDeleting
-	})
-	switch {
-	case timeout != nil:
-		return false, hint.Wrap(fmt.Errorf("namespace %s is still terminating", r.Namespace), "kelp kubectl describe namespace "+r.Namespace+" shows what is left; repeat the restore when it is gone")
-	case err != nil && !apierrors.IsNotFound(err):
-		return false, hint.Wrap(fmt.Errorf("read namespace %s: %w", r.Namespace, err), "this restore needs a running cluster: kelp status shows whether kelp runs")
-	}
-	return exists, nil
 }
 
 // observe sets the outcome of each object that is not to be created.
@@ -110,10 +80,15 @@ func (r *run) found(it *item, live *unstructured.Unstructured) {
 	}
 	it.found(live)
 	it.liveVolume = field[string](live.Object, "spec", "volumeName")
-	if saved := field[string](it.saved(), "spec", "volumeName"); it.is(claims) && saved != "" && saved != it.liveVolume {
-		it.otherVolume, it.volume, it.notes = true, nil, nil
-		it.end(Conflict, "it exists with another volume, and its data was not restored: %s", r.replaceData(it))
+	if !it.is(claims) || it.volumeName() == "" || it.volumeName() == it.liveVolume {
+		return
 	}
+	if it.liveVolume == "" && !it.migrated && !r.isPlanned {
+		it.waits, it.outcome, it.notes = true, Unchanged, nil
+		return
+	}
+	it.otherVolume, it.volume, it.notes = true, nil, nil
+	it.end(Conflict, "it exists with another volume, and its data was not restored: %s", r.replaceData(it))
 }
 
 // isPlaceholder reports whether live is the empty ServiceAccount that Kubernetes has added to a
@@ -131,8 +106,11 @@ func (r *run) replaceData(claim *item) string {
 	if claim.migrated {
 		return "kelp volume import " + name + " --replace does that"
 	}
-	if r.set == "" {
+	if claim.liveVolume == "" {
+		return "repeat the restore"
+	}
+	if r.state.Set == "" {
 		return "kelp volume undelete " + name + " takes it from the trash"
 	}
-	return "kelp volume restore " + name + " --snapshot " + r.set + " --prefer newest does that"
+	return "kelp volume restore " + name + " --snapshot " + r.state.Set + " --prefer newest does that"
 }

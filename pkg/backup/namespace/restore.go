@@ -11,7 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/backup/objects"
+	"github.com/kelp-project/kelp/pkg/backup/versions"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
@@ -30,8 +30,14 @@ type Request struct {
 	DryRun bool
 	// AllowEmpty gives new volumes to claims whose data is gone.
 	AllowEmpty bool
-	// Prefer chooses between the backups of the snapshot and newer copies. Without it, Questions can ask.
+	// Prefer chooses between the backups of the snapshot and the newest copies. The default is the newest.
 	Prefer copies.Preference
+	// RollBack also replaces the data of claims that keep their volumes, and implies copies.PreferBackup.
+	RollBack bool
+	// KeepNewerData lets older images start on data that newer images have written.
+	KeepNewerData bool
+	// History says which images have run since the snapshot.
+	History *History
 	planning.Questions
 
 	API      kubeclient.Set
@@ -43,58 +49,99 @@ type Request struct {
 type run struct {
 	Request
 	index
-	set        string  // of the snapshot's volumes, or ""
+	state      State
+	app        app
 	items      []*item // in the order of creation
 	dependents map[types.UID][]*item
+	isPlanned  bool
 }
 
-// Snapshot is what a restore reads of an objects.Snapshot.
-type Snapshot interface {
-	Select(ctx context.Context, wanted func(objects.Ref) bool) ([]objects.Object, error)
-	VolumeSet() string
-}
-
-// Restore creates what a namespace lacks, and returns a result for each object. The failure of one
-// object is in its result, and does not stop the others.
-func Restore(ctx context.Context, s Snapshot, request Request) ([]Result, error) {
-	all, err := s.Select(ctx, func(ref objects.Ref) bool { return mayNeed(request.Namespace, ref) })
-	if err != nil {
-		return nil, err
+// Restore creates what a namespace lacks of a state, and returns a result for each object. The failure of one
+// object is in its result, and does not stop the others. A *versions.Error means that nothing was changed.
+func Restore(ctx context.Context, s State, request Request) (_ []Result, err error) {
+	r := &run{Request: request, state: s, app: appOf(request.Namespace, s.Objects)}
+	r.Prefer = cmp.Or(r.Prefer, copies.PreferNewest)
+	if r.RollBack {
+		r.Prefer = copies.PreferBackup
 	}
-	r := &run{Request: request, set: s.VolumeSet()}
-	if r.items, r.index, err = selectItems(r.Namespace, all); err != nil {
+	if r.items, r.index, err = selectItems(r.Namespace, s.Objects); err != nil {
 		return nil, err
 	}
 	if err := r.plan(ctx); err != nil {
 		return nil, err
 	}
+	for _, it := range r.items {
+		getsVolume := it.volume != nil && slices.Contains([]volumeAction{rebind, recreate, refill}, it.volume.action)
+		it.outlasts = getsVolume && r.staysNewer(it)
+	}
 	if !r.DryRun {
-		r.Progress.Stepf("restoring namespace %s", r.Namespace)
-		r.createAll(ctx, r.items[1:])
-		r.items[0].err = r.finish(ctx, r.items[0])
+		if err := r.perform(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return r.results(), ctx.Err()
 }
 
-// plan decides about all objects. It creates the namespace at once, before a HelmChart does.
+// plan decides about all objects. Unless it may have to stop, it creates the namespace at once, before a HelmChart does.
 func (r *run) plan(ctx context.Context) error {
+	later, err := r.laterStates(ctx) // while a namespace that is being deleted still has its workloads
+	if err != nil {
+		return err
+	}
+	mayStop := r.RollBack || len(versions.Compare(r.state.Objects, later, nil)) > 0
 	exists, err := r.awaitNamespace(ctx)
 	if err != nil {
 		return err
 	}
-	if root := r.items[0]; !exists && !r.DryRun {
-		if err := r.create(ctx, root); err != nil {
-			return fmt.Errorf("create namespace %s: %w", r.Namespace, err)
+	if root := r.items[0]; !exists && !r.DryRun && !mayStop {
+		if err := r.createNamespace(ctx); err != nil {
+			return err
 		}
 		exists = root.outcome != Created
 	}
 	if err := r.observe(ctx, exists); err != nil {
 		return err
 	}
+	r.isPlanned = true
 	if err := r.guardRoles(ctx); err != nil {
 		return err
 	}
-	return r.planVolumes(ctx)
+	if err := r.planVolumes(ctx); err != nil {
+		return err
+	}
+	if r.RollBack {
+		if err := r.planRollBack(ctx); err != nil {
+			return err
+		}
+	}
+	return r.checkVersions(ctx, later)
+}
+
+func (r *run) createNamespace(ctx context.Context) error {
+	if r.items[0].outcome != "" {
+		return nil
+	}
+	if err := r.create(ctx, r.items[0]); err != nil {
+		return fmt.Errorf("create namespace %s: %w", r.Namespace, err)
+	}
+	return nil
+}
+
+// perform creates the objects. If data is to be replaced, no workload is created before that has succeeded.
+func (r *run) perform(ctx context.Context) error {
+	r.Progress.Stepf("restoring namespace %s", r.Namespace)
+	if err := r.createNamespace(ctx); err != nil {
+		return err
+	}
+	if r.RollBack {
+		r.createAll(ctx, slices.DeleteFunc(slices.Clone(r.items[1:]), func(it *item) bool { return it.phase() > phaseClaims }))
+		if err := r.rollBack(ctx); err != nil {
+			return err
+		}
+	}
+	r.createAll(ctx, r.items[1:])
+	r.items[0].err = r.finish(ctx, r.items[0])
+	return nil
 }
 
 // createAll repeats what may still succeed: the pods of a webhook can be among the workloads.
@@ -156,12 +203,7 @@ func (r *run) results() (list []Result) {
 			it.end(Failed, "its pods wait: %v", it.volume.Err)
 		}
 		if i == 0 || it.migrated || it.Namespace == r.Namespace || it.outcome != Unchanged {
-			result := Result{Entry: it.Entry(), Outcome: cmp.Or(it.outcome, Created), Notes: it.notes}
-			if v := it.volume; v != nil {
-				result.HasNewerData = v.plan.Newer != nil
-				result.OutlastsSnapshot = r.outlastsSnapshot(v)
-			}
-			list = append(list, result)
+			list = append(list, Result{Entry: it.Entry(), Outcome: cmp.Or(it.outcome, Created), Notes: it.notes, OutlastsSnapshot: it.outlasts})
 		}
 	}
 	return list

@@ -23,6 +23,12 @@ func (r *run) fillVolumes(ctx context.Context) {
 		if v == nil || it.uid == "" {
 			continue
 		}
+		getsVolume := v.action == rebind || v.action == recreate || v.action == refill
+		if it.waits && getsVolume {
+			if v.Err = r.nameVolume(ctx, it); v.Err != nil {
+				v.action = fail
+			}
+		}
 		ref := &corev1.ObjectReference{APIVersion: "v1", Kind: it.GetKind(), Namespace: it.Namespace, Name: it.Name, UID: it.uid}
 		switch v.action {
 		case rebind:

@@ -37,14 +37,6 @@ func (r *run) setVolume(it *item, v *volume) {
 	}
 }
 
-// outlastsSnapshot reports whether a claim gets data that a later version of its application may have written.
-func (r *run) outlastsSnapshot(v *volume) bool {
-	taken := v.plan.Taken
-	isOfSnapshot := taken.Kind == copies.Backup && taken.IsIn(r.set)
-	isOtherCopy := taken.Kind != "" && !isOfSnapshot
-	return isOtherCopy || v.action == rebind || v.action == recreate
-}
-
 // noteRefill says where the data of a claim comes from, and what that passes over or deletes.
 func (it *item) noteRefill(p planning.Plan) {
 	switch c := p.Taken; c.Kind {

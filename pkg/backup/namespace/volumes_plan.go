@@ -108,7 +108,7 @@ func (r *run) planVolumes(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var waiting []*item
-	request := planning.RefillRequest{Namespace: r.Namespace, Snapshot: r.set, Prefer: r.Prefer, Questions: r.Questions}
+	request := planning.RefillRequest{Namespace: r.Namespace, Snapshot: r.state.Set, Prefer: r.Prefer, Questions: r.Questions}
 	for _, it := range r.items {
 		if !it.is(claims) || it.otherVolume || it.Err != nil {
 			continue
@@ -118,7 +118,10 @@ func (r *run) planVolumes(ctx context.Context) error {
 			it.note("it gets no volume, because %v", err)
 			continue
 		}
-		if it.uid != "" && it.liveVolume != former.Name {
+		if it.waits && !r.admitWaiting(it) {
+			continue
+		}
+		if it.uid != "" && it.liveVolume != former.Name && !it.waits {
 			continue // it was pending in the snapshot, and the cluster looks after it
 		}
 		switch v := r.awaitVolume(ctx, limited, it, former.Name); {
