@@ -76,8 +76,8 @@ func TestDatabasesSurviveDeletionAndLoss(t *testing.T) {
 	markDatabases(t, s, "unsaved")
 	s.WriteSite(t, "newer")
 	s.Apply(t, scenario.ConfigMap("later", "newer"))
-	s.MustShell(t, "kelp kubectl delete namespace shop --wait=false; kelp snapshot delete "+name)              // the bucket still has it
-	expectIn(t, s.MustShell(t, "kelp snapshot restore "+name+" --namespace shop"), "the trash has newer data") // a script gets the backups
+	s.MustShell(t, "kelp kubectl delete namespace shop --wait=false; kelp snapshot delete "+name) // the bucket still has it
+	expectIn(t, s.MustShell(t, "kelp snapshot restore "+name+" --namespace shop --prefer backup"), "the trash has newer data")
 	checkDatabases(t, s, "saved")
 	s.AwaitSite(t, "newer")
 	s.AwaitValue(t, scenario.Soon, "later", "newer")

@@ -12,14 +12,19 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// The namespace of the example is deleted while an author publishes. One command of the manual brings back
-// each post that WordPress has confirmed, although the backup is older.
+const wordPressVersion = "kelp kubectl -n wordpress get pods -l app=wordpress -o 'jsonpath={..spec.containers[0].image}'"
+
+// The example is updated, and its namespace is deleted while an author publishes. One command of the manual brings back
+// the last version and each post that WordPress has confirmed, although the only backup is older.
 func TestDeletedWordPressLosesNoPost(t *testing.T) {
 	scenario.NeedHosts(t, 2) // MariaDB and PHP need as much CPU time as another server
 	s := scenario.OwnServer(t, scenario.SpecNamed("blog-deleted"), scenario.WithGateway)
 	s.MustStartKelp(t)
 	site := s.DeployWordPress(t)
 	s.MustShell(t, "kelp snapshot save --name=monday --volumes")
+	s.ImportStandIns(t, scenario.WordPressUpdate)
+	s.MustKubectl(t, "-n", "wordpress", "set", "image", "deployment/wordpress", "*="+scenario.WordPressUpdate.Name)
+	s.MustKubectl(t, "-n", "wordpress", "rollout", "status", "deployment/wordpress", "--timeout=5m")
 
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -41,13 +46,15 @@ func TestDeletedWordPressLosesNoPost(t *testing.T) {
 
 	s.AwaitOutputWithin(t, scenario.PodUp, "kelp volume list --deleted -o name | wc -l", "2")
 	expectIn(t, s.MustShell(t, "kelp volume list wordpress/data-mariadb-0"), "trash", "backup")
-	const dryRun = "kelp snapshot restore monday --namespace wordpress --dry-run"
-	expectIn(t, s.MustShell(t, dryRun), "the trash has newer data", "--prefer newest")
-	expectIn(t, s.MustShell(t, "echo | script -qec '"+dryRun+"' /dev/null"), "Take the newer data? [Y/n]", "data from the trash of node "+s.Name+", with all writes",
-		"repeat the update")
+	const fromMonday = "kelp snapshot restore monday --namespace wordpress"
+	expectIn(t, s.MustShell(t, "! "+fromMonday+" 2>&1"), "wordpress/wordpress (Deployment)", "--prefer backup", "--keep-newer-data")
+	s.AwaitOutput(t, "kelp kubectl get --ignore-not-found namespace/wordpress", "")
+	expectIn(t, s.MustShell(t, fromMonday+" --dry-run --prefer backup"), "data from monday", "the trash has newer data")
+	expectIn(t, s.MustShell(t, fromMonday+" --dry-run --keep-newer-data"), "data from the trash of node "+s.Name, "newer than the snapshot", "--prefer backup")
 
-	t.Log(s.RunBlock(t, "recover.md", "namespace", scenario.Placeholders{"$SNAPSHOT", "monday", "shop", "wordpress"}))
+	t.Log(s.RunBlock(t, "recover.md", "namespace", scenario.Placeholders{"shop", "wordpress"}))
 	site.AwaitPosts(t, confirmed...)
+	s.AwaitOutput(t, wordPressVersion, scenario.WordPressUpdate.Name)
 	site.CheckDatabase(t)
 	t.Logf("all %d confirmed posts are back", len(confirmed))
 }

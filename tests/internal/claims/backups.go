@@ -29,6 +29,8 @@ var backups = []Claim{
 	{Name: "TestRecoveryOfThreeServers", Packages: []string{"pkg/backup/save", "pkg/backup/restore", "pkg/volumes/catalog"}},
 	{Name: "TestDrill", Packages: []string{"pkg/backup/drill", "pkg/host/fencing"}},
 	{Name: "TestNamespaceRestore", Packages: []string{"pkg/backup/namespace", "pkg/backup/objects"}},
+	{Name: "TestUninstalledWordPressComesBack", Packages: []string{"pkg/backup/namespace", "pkg/backup/deletions"}},
+	{Name: "TestRestoreWithoutSnapshotName", Packages: []string{"pkg/backup/namespace", "pkg/backup/deletions", "pkg/backup/versions"}},
 	{Name: "TestMigrationFromK3s", Packages: []string{"pkg/backup/namespace", "pkg/backup/objects"}},
 	{
 		Name:     "TestDatabasesSurviveDeletionAndLoss",

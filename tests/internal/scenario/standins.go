@@ -22,11 +22,12 @@ type StandIn struct {
 
 // The stand-ins that scripts/stand-ins builds.
 var (
-	WordPressImage = StandIn{Name: "docker.io/library/wordpress:7.1-apache", recipe: "wordpress"}
-	MariaDBImage   = StandIn{Name: "docker.io/library/mariadb:11.8", recipe: "mariadb"}
-	PostgresImage  = StandIn{Name: pgtest.Image, recipe: "postgres"}
-	MosquittoImage = StandIn{Name: "docker.io/library/eclipse-mosquitto:2", recipe: "mosquitto"}
-	SQLiteImage    = StandIn{Name: "example.test/sqlite:3", recipe: "sqlite"}
+	WordPressImage  = StandIn{Name: "docker.io/library/wordpress:7.1-apache", recipe: "wordpress"}
+	WordPressUpdate = StandIn{Name: "docker.io/library/wordpress:7.2-apache", recipe: "wordpress"}
+	MariaDBImage    = StandIn{Name: "docker.io/library/mariadb:11.8", recipe: "mariadb"}
+	PostgresImage   = StandIn{Name: pgtest.Image, recipe: "postgres"}
+	MosquittoImage  = StandIn{Name: "docker.io/library/eclipse-mosquitto:2", recipe: "mosquitto"}
+	SQLiteImage     = StandIn{Name: "example.test/sqlite:3", recipe: "sqlite"}
 )
 
 // ImportStandIns imports images into the cluster with kelp image import. It builds them first if

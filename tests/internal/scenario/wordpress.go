@@ -47,7 +47,12 @@ func (s *Server) DeployWordPress(t *testing.T) WordPress {
 	s.ImportStandIns(t, WordPressImage, MariaDBImage)
 	s.MustWriteFile(t, "/root/wordpress.yaml", string(example))
 	s.RunBlock(t, "wordpress.md", "deploy", nil)
+	return s.InstallWordPress(t)
+}
 
+// InstallWordPress finishes the installation of a site that was deployed, and logs in.
+func (s *Server) InstallWordPress(t *testing.T) WordPress {
+	t.Helper()
 	w := WordPress{server: s, roots: x509.NewCertPool()}
 	w.Password = s.RunBlock(t, "wordpress.md", "install", Placeholders{"10.0.0.1", s.Address})
 	ca := s.MustKubectl(t, "-n", "kube-system", "get", "secret", "gateway-ca", "-o", `go-template={{index .data "tls.crt" | base64decode}}`)
@@ -90,6 +95,12 @@ func (w WordPress) AwaitCertificate(t *testing.T) (certificate *x509.Certificate
 		return nil
 	})
 	return certificate
+}
+
+// MustWritePost publishes a post as soon as the site accepts it.
+func (w WordPress) MustWritePost(t *testing.T, title string) {
+	t.Helper()
+	hosts.Eventually(t, Ready, "WordPress accepts a post", func(ctx context.Context) error { return w.WritePost(ctx, title) })
 }
 
 // AwaitPosts waits until the site responds and has posts with these titles. It can have others, too.
