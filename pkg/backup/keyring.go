@@ -82,20 +82,28 @@ const macPurpose = "snapshots"
 
 // NewSeal returns the seal for a new snapshot and the hash of the cluster's CA.
 func NewSeal(p config.Paths) (seal snapshotfile.Seal, caHash string, err error) {
-	if seal.Keys, caHash, err = bundle.SealWithServerToken(p); err != nil {
+	sealed, caHash, err := bundle.SealWithServerToken(p)
+	if err != nil {
 		return seal, "", err
 	}
+	seal, err = SealWithoutKeys(p)
+	seal.Keys = sealed
+	return seal, caHash, err
+}
+
+// SealWithoutKeys returns the seal for a snapshot that leaves the cluster's keys to a file in KeysDir.
+func SealWithoutKeys(p config.Paths) (seal snapshotfile.Seal, err error) {
 	keys, err := os.ReadFile(pki.SealingFile(p))
 	if err != nil {
-		return seal, "", fmt.Errorf("read sealing keys: %w", err)
+		return seal, fmt.Errorf("read sealing keys: %w", err)
 	}
 	seal.MAC = func(sum string) ([]byte, error) { return pki.MAC(keys, macPurpose, sum) }
 	all, err := passphrases(keys)
 	if err != nil {
-		return seal, "", err
+		return seal, err
 	}
 	seal.Passphrase = all[0]
-	return seal, caHash, nil
+	return seal, nil
 }
 
 // Authenticate returns an error if the snapshot was not written by a server of this cluster. A

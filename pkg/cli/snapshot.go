@@ -16,6 +16,7 @@ import (
 	"github.com/containerd/log"
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/backup/deletions"
 	"github.com/kelp-project/kelp/pkg/backup/restore"
 	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/backup/store"
@@ -62,12 +63,20 @@ Examples:
   kelp snapshot list
 
   # List the snapshots in the S3 bucket
-  kelp snapshot list --s3`,
-				Flags: withConfigFlags(&cli.BoolFlag{Name: "s3", Usage: "List the snapshots in the S3 bucket", DisableDefaultText: true}, listFlag()), Action: loading(loadForSnapshots, listSnapshots),
+  kelp snapshot list --s3
+
+  # List the snapshots that keep the deleted objects of namespaces
+  kelp snapshot list --deleted`,
+				Flags: withConfigFlags(
+					&cli.BoolFlag{Name: "s3", Usage: "List the snapshots in the S3 bucket", DisableDefaultText: true},
+					&cli.BoolFlag{Name: "deleted", Usage: "List the snapshots of namespaces from before deletions, on all servers", DisableDefaultText: true},
+					listFlag()),
+				Action: loading(loadForSnapshots, listSnapshots),
 			},
 			{
 				Name: "delete", Aliases: []string{"rm"}, Usage: "Delete snapshots from this server", ArgsUsage: "NAME...",
-				Description: `The copy that a second server has saved of such a snapshot is deleted, too.
+				Description: `The copy that a second server has saved of such a snapshot is deleted, too. A snapshot of deleted
+objects is deleted on all servers.
 
 Examples:
   # Delete a snapshot
@@ -215,9 +224,15 @@ func lowerPriority(ctx context.Context) {
 }
 
 func listSnapshots(c *cli.Context, cfg config.Config) error {
-	if c.Bool("s3") {
+	switch {
+	case c.Bool("s3") && c.Bool("deleted"):
+		return errors.New("--deleted cannot be used with --s3: only the servers keep these snapshots")
+	case c.Bool("s3"):
 		return listCopies(c, cfg)
+	case c.Bool("deleted"):
+		return listDeletedObjects(c, cfg)
 	}
+	noteDeletedObjects(c, cfg)
 	list, err := store.OwnerOf(cfg).Located().List()
 	if err != nil {
 		return err
@@ -262,7 +277,13 @@ func deleteSnapshots(c *cli.Context, cfg config.Config) error {
 		return err
 	}
 	for _, name := range c.Args().Slice() {
-		if err := owner.DirWith(name).Delete(name); err != nil {
+		var err error
+		if deletions.NamespaceOf(name) != "" {
+			err = deletions.NewClient(cfg).Delete(c.Context, name)
+		} else {
+			err = owner.DirWith(name).Delete(name)
+		}
+		if err != nil {
 			return err
 		}
 		fmt.Fprintf(c.App.Writer, "deleted %s\n", name)

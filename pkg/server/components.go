@@ -155,7 +155,11 @@ func clusterComponents(s *subsystems) []supervisor.Component {
 }
 
 func snapshotComponents(s *subsystems) []supervisor.Component {
-	list := []supervisor.Component{{Name: names.Snapshots, After: []string{names.APIServer}, Run: s.snapshots.Sync, Message: s.snapshots.Summary}}
+	list := []supervisor.Component{
+		{Name: names.Snapshots, After: []string{names.APIServer}, Run: s.snapshots.Sync, Message: s.snapshots.Summary},
+		// It does not wait for the API server, so that it also sees the first deletion after a restore.
+		{Name: names.DeletedObjects, After: []string{names.Datastore, names.CAAdoption}, Run: s.deletions.Run, Ready: s.deletions.Ready},
+	}
 	if s.config.Snapshots.EveryServer {
 		list = append(list, snapshotSchedule(s))
 	}

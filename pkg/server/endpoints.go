@@ -61,6 +61,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		{provision.ServerPath, p.forServers(provision.ServerPath, provision.NodePath, provision.NewVolumes(s.config.Paths().LocalStorage)), []string{http.MethodGet, http.MethodPut, http.MethodDelete}},
 		filesEndpoint(s),
 		ordersEndpoint(s),
+		deletionsEndpoint(s),
 		backupSetupEndpoint(s),
 		s.volumes.jobs(p),
 		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},

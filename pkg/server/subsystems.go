@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/recorder"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/apis/names"
+	"github.com/kelp-project/kelp/pkg/backup/deletions"
 	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/cluster/election"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
@@ -74,6 +75,7 @@ type subsystems struct {
 	maintenance  *maintenance.Manager
 	documents    *state.Store
 	snapshots    *save.Scheduler
+	deletions    *deletions.Recorder
 	backups      latest.Value[config.Config] // see backupConfig
 	uploads      *toggle.Switch
 	volumes      volumeBackups
@@ -149,6 +151,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 		},
 	})
 	s.volumes = newVolumeBackups(s)
+	s.deletions = newDeletions(s)
 	if s.drill != nil {
 		s.volumes.stores.WriteOnlyTo(cfg.SnapshotDir())
 	}

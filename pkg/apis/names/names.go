@@ -28,6 +28,7 @@ const (
 	SnapshotSchedule = "snapshot-schedule"
 	SnapshotUpload   = "snapshot-upload"
 	SnapshotRestore  = "snapshot-restore"
+	DeletedObjects   = "deleted-objects"   // saves the objects of a namespace when their deletion begins
 	Drill            = "drill"             // isolates a copy of a cluster from the original
 	VolumeJobs       = "volume-jobs"       // copies the data of this machine's volumes
 	VolumeRecovery   = "volume-recovery"   // requests the restores of volumes after that of a snapshot

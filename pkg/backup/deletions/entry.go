@@ -3,7 +3,6 @@ package deletions
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
@@ -39,22 +38,13 @@ type Claim struct {
 	Created time.Time `json:"created"`
 }
 
-// namePattern matches no snapshot of the cluster, because those end with a date.
-var namePattern = regexp.MustCompile(`^deleted-([a-z0-9-]+)-[0-9]+-[0-9]+$`)
-
 func nameOf(namespace string, epoch, revision int64) string {
 	return fmt.Sprintf("deleted-%s-%d-%d", namespace, epoch, revision)
 }
 
 // NamespaceOf returns the namespace in the name of such a snapshot, or "" for any other name. The name may have the
 // extension of the file.
-func NamespaceOf(name string) string {
-	match := namePattern.FindStringSubmatch(store.ObjectName(name))
-	if match == nil {
-		return ""
-	}
-	return match[1]
-}
+func NamespaceOf(name string) string { return store.NamespaceInName(name) }
 
 // compareEntries puts the oldest first. The clock can have been set back, so it compares no dates.
 func compareEntries(a, b Entry) int {

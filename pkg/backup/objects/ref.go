@@ -21,8 +21,8 @@ var renamed = map[string]string{
 // internal are the directories in which API servers store other things than objects.
 var internal = []string{"masterleases", "peerserverleases", "ranges"}
 
-// parseKey parses /registry/[GROUP/]RESOURCE/[NAMESPACE/]NAME.
-func parseKey(key string) (r Ref, isObject bool) {
+// ParseKey parses /registry/[GROUP/]RESOURCE/[NAMESPACE/]NAME.
+func ParseKey(key string) (r Ref, isObject bool) {
 	path, found := strings.CutPrefix(key, "/registry/")
 	for stored, resource := range renamed {
 		if rest, is := strings.CutPrefix(path, stored); is {

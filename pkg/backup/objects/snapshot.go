@@ -68,7 +68,7 @@ func (s *Snapshot) each(ctx context.Context, wanted func(Ref) bool, take func(Ob
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		ref, isObject := parseKey(string(kv.Key))
+		ref, isObject := ParseKey(string(kv.Key))
 		if !isObject {
 			keys.learn(kv) // the cluster state precedes the objects
 			continue

@@ -147,6 +147,9 @@ func isSnapshot(name string) bool {
 func (d Dir) entry(name string) Entry {
 	path := d.Path(name)
 	e, err := readDescription(path)
+	if err == nil && e.Namespace != "" { // somebody has copied it here, and it must not count as a backup
+		err = fmt.Errorf("it contains only namespace %s", e.Namespace)
+	}
 	if err != nil {
 		e.Problem = err.Error()
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/backup"
+	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 )
 
 const S3Scheme = "s3://"
@@ -44,6 +45,9 @@ func Fetch(ctx context.Context, owner Owner, ring backup.Keyring, source string)
 	u, remote, err := ParseURL(source)
 	if err != nil {
 		return source, err
+	}
+	if namespace := NamespaceInName(source); namespace != "" {
+		return "", snapshotfile.ErrOneNamespace(source, namespace)
 	}
 	if !remote {
 		return newestIfDirectory(source, ring)

@@ -22,6 +22,8 @@ type Options struct {
 	Metadata Metadata
 	Seal     Seal
 	Compress bool // with zstd
+	// Small compresses with little memory, for snapshots of kilobytes that are saved often.
+	Small bool
 	// Files passes the files of the snapshot to add, and returns what is missing. It may be nil.
 	Files func(add func(File) error) (missing []string, err error)
 	// Format1 writes format 1, which is not encrypted, and has neither a MAC nor files.
@@ -32,7 +34,15 @@ type Options struct {
 }
 
 // Write writes a snapshot of the current content of a datastore.
-func Write(ctx context.Context, to io.Writer, from records.Source, opts Options) (s Summary, err error) {
+func Write(ctx context.Context, to io.Writer, from records.Source, opts Options) (Summary, error) {
+	return WritePages(to, func(take func(int64, []*mvccpb.KeyValue) error) error { return records.Pages(ctx, from, take) }, opts)
+}
+
+// Pages calls take for each part of the sorted keys of a snapshot, and returns its first error.
+type Pages func(take func(revision int64, keys []*mvccpb.KeyValue) error) error
+
+// WritePages writes a snapshot of some keys.
+func WritePages(to io.Writer, from Pages, opts Options) (s Summary, err error) {
 	w := &writer{sum: newDigest(Format)}
 	if opts.Format1 {
 		opts.Metadata.Format = 1
@@ -41,7 +51,7 @@ func Write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 			if err := w.writeHead(to, opts.Metadata, opts.Seal.Keys); err != nil {
 				return err
 			}
-			s, err = w.writeKeys(ctx, from, opts.Seal)
+			s, err = w.writeKeys(from, opts.Seal)
 			return err
 		})
 		return s, err
@@ -55,8 +65,12 @@ func Write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 		if err := errors.Join(w.writeJSON(metadataEntry, opts.Metadata), w.writeFiles(opts.Files)); err != nil {
 			return err
 		}
-		s, err = w.writeKeys(ctx, from, opts.Seal)
+		s, err = w.writeKeys(from, opts.Seal)
 		return err
+	}
+	var inner []zstd.EOption
+	if opts.Small {
+		inner = []zstd.EOption{zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(smallWindow)}
 	}
 	// The outer layer of zstd saves nothing, but the file is what its extension says.
 	err = compress(to, opts.Compress, func(to io.Writer) error {
@@ -66,13 +80,16 @@ func Write(ctx context.Context, to io.Writer, from records.Source, opts Options)
 		if err := w.tar.Close(); err != nil {
 			return fmt.Errorf("write header: %w", err)
 		}
-		return encrypt(to, opts.Seal.Passphrase, func(to io.Writer) error { return compress(to, opts.Compress, content) })
+		return encrypt(to, opts.Seal.Passphrase, func(to io.Writer) error { return compress(to, opts.Compress, content, inner...) })
 	}, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(outerWindow))
 	return s, err
 }
 
 // outerWindow is the memory of the outer layer of zstd, in bytes.
 const outerWindow = 64 << 10
+
+// smallWindow is the memory of the inner layer for Options.Small.
+const smallWindow = 256 << 10
 
 // compress calls fill with a writer that compresses, if that is enabled.
 func compress(to io.Writer, enabled bool, fill func(io.Writer) error, opts ...zstd.EOption) error {
@@ -93,10 +110,10 @@ func (w *writer) writeHead(to io.Writer, metadata any, sealed []byte) error {
 }
 
 // writeKeys writes the keys of a datastore and the summary, and ends the archive.
-func (w *writer) writeKeys(ctx context.Context, from records.Source, seal Seal) (_ Summary, err error) {
+func (w *writer) writeKeys(from Pages, seal Seal) (_ Summary, err error) {
 	var s Summary
 	var page bytes.Buffer
-	if err := records.Pages(ctx, from, func(revision int64, keys []*mvccpb.KeyValue) error {
+	if err := from(func(revision int64, keys []*mvccpb.KeyValue) error {
 		for _, kv := range keys {
 			if _, err := protodelim.MarshalTo(&page, kv); err != nil {
 				return fmt.Errorf("encode key %q: %w", kv.Key, err)
