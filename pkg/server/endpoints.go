@@ -63,6 +63,7 @@ func apiEndpoints(s *subsystems) []endpoint {
 		filesEndpoint(s),
 		ordersEndpoint(s),
 		{save.SnapshotsPath, onlyServers(http.HandlerFunc(s.snapshots.ServeSnapshots)), get},
+		deletionsEndpoint(s),
 		backupSetupEndpoint(s),
 		s.volumes.jobs(p),
 		{helm.ArchivesPath, onlyServers(helm.Archives(s.config.Paths().Charts)), get},
