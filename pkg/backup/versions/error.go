@@ -23,7 +23,14 @@ type Error struct {
 	Downgrades []Downgrade
 	// BackFlag is the flag that takes the data back too. It is "" if that is impossible, because a backup is missing.
 	BackFlag string
+	// WithoutBackup are the claims, as namespace/name, whose data BackFlag would not take back.
+	WithoutBackup []string
+	// Command takes the flags, if the program that has failed does not.
+	Command string
 }
+
+// CanGoBack reports whether BackFlag ends all downgrades.
+func (e *Error) CanGoBack() bool { return e.BackFlag != "" && len(e.WithoutBackup) == 0 }
 
 // Error names the workloads.
 func (e *Error) Error() string {
@@ -37,9 +44,17 @@ func (e *Error) Error() string {
 
 // Hint names the flag of each choice.
 func (e *Error) Hint() string {
-	if e.BackFlag == "" {
-		return fmt.Sprintf("nothing was changed; not all of this data has a backup from the time of the snapshot, "+
-			"so restore a later snapshot, or add %s to start the older images on the newer data", KeepFlag)
+	how := "add"
+	if e.Command != "" {
+		how = fmt.Sprintf("stop kelp, and run %s with", e.Command)
 	}
-	return fmt.Sprintf("nothing was changed; add %s to take the data back too, or %s to start the older images on the newer data", e.BackFlag, KeepFlag)
+	keep := KeepFlag + " to start the older images on the newer data"
+	if e.CanGoBack() {
+		return fmt.Sprintf("nothing was changed; %s %s to take the data back too, or %s", how, e.BackFlag, keep)
+	}
+	obstacle := "not all of this data has a backup from the time of the snapshot"
+	if e.BackFlag != "" {
+		obstacle = fmt.Sprintf("%s has no backup with which it can replace %s", e.BackFlag, strings.Join(e.WithoutBackup, ", "))
+	}
+	return fmt.Sprintf("nothing was changed; %s, so restore a later snapshot, or %s %s", obstacle, how, keep)
 }
