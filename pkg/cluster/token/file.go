@@ -82,7 +82,7 @@ func Check(cfg config.Config) error {
 		want.Hash = "" // it may be that of an old CA, which the cluster no longer trusts
 	}
 	current.Secret = strings.TrimPrefix(current.Secret, "\ufeff") // a stored token can start with the byte order mark of its file
-	if !want.Matches(current) {
+	if !want.Matches(current) && !isTolerated(cfg.Paths(), want) {
 		return fmt.Errorf("the configured token differs from the cluster's token in %s: remove token and tokenFile from the configuration, or set them to that token", path)
 	}
 	return nil
