@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/backup/restore"
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/backup/versions"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -43,6 +44,8 @@ means its newest snapshot. The restore stops if a server of the cluster still re
 With --drill, a spare machine gets a copy that cannot touch the running cluster.
 
 The next start gives each volume that is missing or was on a lost machine its newest copy.
+If older images would start on data that newer images have written, the restore stops, or asks on a
+terminal. Tokens, machines and certificates that were revoked after the snapshot stay invalid.
 
 Examples:
   # Get a deleted namespace back, with the newest data of its volumes
@@ -66,6 +69,7 @@ Examples:
 			&cli.BoolFlag{Name: "keep-servers", Usage: "On a new machine, keep the other servers in the cluster, because they still exist", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "remove-agents", Usage: "Remove all agents from the cluster, because they are lost, and restore their volumes on this node", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "roll-back-volumes", Usage: "Also replace the data of volumes that still exist", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "keep-newer-data", Usage: "Start older images even on data that newer images have written", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "drill", Usage: "Restore an isolated copy on a spare machine, with all pods and volumes", DisableDefaultText: true},
 			&cli.StringSliceFlag{Name: "drill-allow", Usage: "Let the pods of the drill reach this `CIDR` or address; can be repeated"},
 			&cli.BoolFlag{Name: "take-over", Usage: "On a new machine, replace the cluster even if one of its servers still responds", DisableDefaultText: true},
@@ -123,6 +127,9 @@ func restoreSnapshot(c *cli.Context) error {
 	default:
 		opts.Confirm = func() error { return confirm(c, consequence) }
 	}
+	if asks(c) {
+		opts.Choose = func(refusal *versions.Error) (bool, error) { return chooseData(c, refusal) }
+	}
 	fetchTo := store.OwnerOf(cfg).Located()
 	dir := fetchTo.DirWith(opts.Source)
 	if opts.Drill { // it only reads the configured directory, which the original may share
@@ -157,6 +164,7 @@ func restoreOptions(c *cli.Context) (restore.Options, error) {
 	opts := restore.Options{
 		Source: c.Args().First(), ConfigFile: configFile(c), Attended: true, Drill: c.Bool("drill"), TakeOver: c.Bool("take-over"),
 		KeepServers: c.Bool("keep-servers"), RemoveAgents: c.Bool("remove-agents"), RollBackVolumes: c.Bool("roll-back-volumes"),
+		KeepNewerData: c.Bool("keep-newer-data"),
 	}
 	var err error
 	if opts.Prefer, err = preference(c, copies.PreferBackup); err != nil {

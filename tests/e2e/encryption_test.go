@@ -118,6 +118,7 @@ func TestSecretsAreEncrypted(t *testing.T) {
 	s.MustShell(t, hosts.KelpPath+" secrets-encrypt enable")
 	awaitKeys(t, s, first.Write, 1)
 	s.CheckSecretText(t)
+	t.Run("a restore undoes no revocation, and asks about newer data", func(t *testing.T) { checkRestoreKnowsLaterTimes(t, s) })
 	t.Run("stolen keys can be revoked", func(t *testing.T) { checkStolenKeys(t, s) })
 }
 

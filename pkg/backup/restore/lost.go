@@ -50,7 +50,7 @@ func chooseLost(all []registry.Machine, own string, opts Options, serverIsLost f
 	for _, m := range all {
 		server := m.Role == registry.Server && !opts.KeepServers && serverIsLost(m.Name)
 		agent := m.Role == registry.Agent && opts.RemoveAgents
-		isLost := server || agent
+		isLost := server || agent || slices.Contains(opts.evicted, m.Name)
 		if isLost && m.Name != own {
 			lost = append(lost, lostMachine{Name: m.Name, Joined: m.Joined})
 		}

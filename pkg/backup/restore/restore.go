@@ -14,10 +14,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/backup/save"
 	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/backup/versions"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
+	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
-	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -54,7 +55,8 @@ type Record struct {
 	// Removed are the machines that this and earlier restores have found to be lost.
 	Removed []string `json:"removed,omitempty"`
 
-	Report Report `json:"-"`
+	Report  Report  `json:"-"`
+	Revoked Revoked `json:"-"`
 }
 
 // Options are the choices of the user.
@@ -68,6 +70,8 @@ type Options struct {
 	RemoveAgents bool
 	// RollBackVolumes also replaces the data of volumes that still exist.
 	RollBackVolumes bool
+	// KeepNewerData lets older images start on data that newer images have written.
+	KeepNewerData bool
 	// Prefer is PreferBackup if a missing volume gets its newest backup, instead of its newest copy.
 	Prefer copies.Preference
 	// Drill makes an isolated copy of the cluster. Its pods may reach only the networks in DrillAllow.
@@ -79,6 +83,10 @@ type Options struct {
 	Attended bool
 	// Confirm asks the user once the snapshot is known to fit. Its error ends the restore. It may be nil.
 	Confirm func() error
+	// Choose asks the user whether the data goes back with the images, or stays. If it is nil, the restore stops instead.
+	Choose func(*versions.Error) (takeBack bool, err error)
+
+	evicted []string // the members in the snapshot that were evicted later
 }
 
 // lastRecord returns the record of the last restore. Ok is false if there was none.
@@ -106,6 +114,15 @@ func Run(ctx context.Context, cfg config.Config, file string, opts Options) (Rec
 	if err != nil {
 		return Record{}, err
 	}
+	h, err := readHistory(ctx, cfg, s, keys, opts)
+	if err != nil {
+		return Record{}, err
+	}
+	revoked, err := h.planRevocations(cfg, keys, opts, last)
+	if err != nil {
+		return Record{}, err
+	}
+	opts.evicted = revoked.Machines
 	m := &setup{cfg: cfg, snapshot: s, opts: opts}
 	if err := m.plan(last); err != nil {
 		return Record{}, err
@@ -113,6 +130,10 @@ func Run(ctx context.Context, cfg config.Config, file string, opts Options) (Rec
 	if err := checkSettings(m.cfg, s); err != nil {
 		return Record{}, err
 	}
+	if m.opts, err = m.decide(h); err != nil {
+		return Record{}, err
+	}
+	m.report.RollBack = m.opts.RollBackVolumes
 	if opts.Confirm != nil {
 		if err := opts.Confirm(); err != nil {
 			return Record{}, err
@@ -130,14 +151,22 @@ func Run(ctx context.Context, cfg config.Config, file string, opts Options) (Rec
 		log.G(ctx).WithField("path", file).Warn("snapshot has format 1, which has no authentication code: kelp cannot detect whether its objects were modified")
 		err = format1.KeepRestoredKey(cfg.Paths(), keys[backup.ServiceAccountKey])
 	}
-	r := Record{File: file, SHA256: s.SHA256, Source: opts.Source}
-	r.Removed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(last.Removed, lostNames(m.lost)))))
+	undoCAs := func() error { return nil }
+	if err == nil {
+		undoCAs, err = revoked.adoptCAs(ctx, m.cfg, keys, s.CAHash)
+	}
+	if err == nil && revoked.rotatedServer {
+		err = token.TolerateConfigured(cfg)
+	}
+	r := Record{File: file, SHA256: s.SHA256, Source: opts.Source, Revoked: revoked.Revoked}
+	lost := slices.DeleteFunc(lostNames(m.lost), func(name string) bool { return slices.Contains(opts.evicted, name) })
+	r.Removed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(last.Removed, lost))))
 	var next fencing.Epoch
 	if err == nil {
-		r.Revision, next, err = m.build(ctx, max(s.Revision, last.Revision))
+		r.Revision, next, err = m.build(ctx, max(s.Revision, last.Revision), revoked.documents)
 	}
 	if err != nil {
-		return Record{}, errors.Join(err, m.undo(), undo())
+		return Record{}, errors.Join(err, m.undo(), undoCAs(), undo())
 	}
 	r.At, r.Report = next.At, m.report
 	return swap(ctx, TargetOf(m.cfg), next, r) // the next start completes it, and needs the keys and files
@@ -158,8 +187,8 @@ func install(p config.Paths, keys bundle.Keys) (undo func() error, err error) {
 
 // build writes everything that the restored cluster needs, next to the old data. It returns the revision
 // of the new datastore and its restore generation.
-func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencing.Epoch, err error) {
-	cfg, s, keys := m.cfg, m.snapshot, m.snapshot.Keys()
+func (m *setup) build(ctx context.Context, revision int64, changes documentChanges) (_ int64, next fencing.Epoch, err error) {
+	cfg, s, keys := m.cfg, m.snapshot, changes.apply(m.snapshot.Keys(), m.snapshot.Revision)
 	if m.drill != nil {
 		cfg, keys = drill.Restrict(cfg), drillKeys{node: cfg.Node.Name, since: m.drill.Since}.of(keys)
 	}
@@ -197,10 +226,7 @@ func (m *setup) build(ctx context.Context, revision int64) (_ int64, next fencin
 // if ctx ends.
 func saveCurrent(ctx context.Context, to Target) (store.Entry, error) {
 	var live store.Entry
-	err := datadir.CheckNotNewer(to.Paths) // this version cannot read the data of a newer one
-	if newer := datastore.NewerEtcdData(to.Paths, datastore.EtcdVersion()); newer.Version != "" {
-		err = fmt.Errorf("the data requires etcd %s", newer.Version)
-	}
+	err := checkReadable(to.Paths)
 	if err == nil {
 		live, err = save.Offline(ctx, to.current, store.BeforeRestore)
 	}
