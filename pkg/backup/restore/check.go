@@ -14,11 +14,23 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/config/inputs"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/datastore/snapshotfile"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/version"
 )
+
+// Inputs checks what the start after a restore will read, as kelp config validate does.
+type Inputs interface {
+	// Check returns the mistakes in the inputs of a configuration.
+	Check(config.Config) []inputs.Mistake
+	// CheckOwn returns the mistakes in the configuration of this machine and in its inputs.
+	CheckOwn() []inputs.Mistake
+	// CheckFallback returns an error unless kelp starts in spite of these mistakes, with its last valid
+	// configuration and its last working inputs.
+	CheckFallback() error
+}
 
 // check reads and authenticates a snapshot that this version can restore on this machine. It returns
 // the cluster's keys if the machine lacks them.
