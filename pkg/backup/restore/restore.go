@@ -79,6 +79,8 @@ type Options struct {
 	Attended bool
 	// Confirm asks the user once the snapshot is known to fit. Its error ends the restore. It may be nil.
 	Confirm func() error
+	// Inputs checks the inputs of the next start. It may be nil.
+	Inputs Inputs
 }
 
 // lastRecord returns the record of the last restore. Ok is false if there was none.
