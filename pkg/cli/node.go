@@ -7,10 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/admin/status"
-	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
-	"github.com/kelp-project/kelp/pkg/cluster/token"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
@@ -36,6 +33,14 @@ Examples:
 			Description: `Run this on a server, as root. All servers reject the machine's certificates at once and close its
 connections. Its Node and pods are deleted, and another machine can use its name. To join again, the
 machine needs a token.
+
+A server has all keys and Secrets of the cluster. If others can get its disk, block its access to the
+network, run these commands in this order, and then change all Secrets:
+  kelp token rotate --role=server
+  kelp token rotate --role=agent
+  kelp certificate rotate-ca
+  kelp certificate rotate-ca --distrust-old    # an hour later; the old keys work until then
+  kelp secrets-encrypt rotate
 
 Examples:
   # Evict a stolen machine
@@ -84,37 +89,4 @@ func clusterNodes(c *cli.Context) (status.Cluster, error) {
 		return cluster, hint.Wrap(fmt.Errorf("list nodes: %s", cmp.Or(cluster.Problem, "there are none")), "kelp status shows whether kelp runs")
 	}
 	return cluster, nil
-}
-
-func evict(c *cli.Context, cfg config.Config) error {
-	m, err := machines.Evict(c.Context, cfg, c.Args().First())
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprint(c.App.Writer, evicted(m))
-	return err
-}
-
-// evicted returns what to do after an eviction.
-func evicted(m registry.Machine) string {
-	text := m.Name + " is evicted: its certificates are no longer accepted.\n"
-	if m.Role == registry.Server {
-		text += "It was a server and has the cluster's keys. If others can get its disk, block its access to the network, and replace them in this order:\n" +
-			"  kelp token rotate --role=server\n" +
-			"  kelp certificate rotate-ca\n" +
-			"  kelp certificate rotate-ca --distrust-old    # an hour later; the old keys work until then\n" +
-			"  kelp secrets-encrypt rotate\n" +
-			"It also has the default agent token: kelp token rotate --role=agent\n"
-	}
-	switch m.Token {
-	case "":
-	case string(token.Server), string(token.Agent):
-		text += "It can join again if it still has the cluster's " + m.Token + " token. To prevent that: kelp token rotate --role=" + m.Token + "\n"
-	default:
-		text += "It can join again if it still has the token " + m.Token + " and that is valid. To prevent that: kelp token delete " + m.Token + "\n"
-	}
-	if m.Role == registry.Server {
-		return text + "In that case, also change all Secrets: its disk has a copy of the datastore.\n"
-	}
-	return text + "Change the Secrets that its pods have used.\n"
 }

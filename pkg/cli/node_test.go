@@ -1,32 +1,30 @@
 package cli
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 )
 
-func TestEvictPrintsNextSteps(t *testing.T) {
+func TestEvictEndsWithTheNextCommand(t *testing.T) {
 	t.Parallel()
-	const secrets, rotateCA = "Change the Secrets", "  kelp certificate rotate-ca\n  kelp certificate rotate-ca --distrust-old"
+	const restoreLost = "kelp volume restore --lost"
+	agent := registry.Machine{Role: registry.Agent, Token: "agent"}
 	for name, c := range map[string]struct {
-		machine registry.Machine
-		want    []string
+		eviction   eviction
+		want, next string
 	}{
-		"with the agents' token":  {registry.Machine{Role: registry.Agent, Token: "agent"}, []string{"kelp token rotate --role=agent", secrets}},
-		"with a token of its own": {registry.Machine{Role: registry.Agent, Token: "k3qf"}, []string{"kelp token delete k3qf", secrets}},
-		"a server":                {registry.Machine{Role: registry.Server, Token: "server"}, []string{rotateCA, "kelp token rotate --role=server"}},
-		"the first server":        {registry.Machine{Role: registry.Server}, []string{rotateCA, "kelp token rotate --role=server", "kelp secrets-encrypt rotate", "change all Secrets"}},
+		"with the agents' token":  {eviction{machine: agent}, "kelp token rotate --role=agent", "kelp status"},
+		"with a token of its own": {eviction{machine: registry.Machine{Role: registry.Agent, Token: "k3qf"}}, "kelp token delete k3qf", "kelp status"},
+		"a server":                {eviction{machine: registry.Machine{Role: registry.Server}}, "all keys and Secrets", "kelp status"},
+		"with volumes":            {eviction{machine: agent, claims: []string{"shop/data"}}, "shop/data", restoreLost},
+		"with unknown volumes":    {eviction{machine: agent, claimsErr: errors.New("timeout")}, "timeout", restoreLost},
 	} {
-		got := evicted(c.machine)
-		for _, want := range c.want {
-			if !strings.Contains(got, want) {
-				t.Errorf("%s: %q lacks %q", name, got, want)
-			}
-		}
-		if c.machine.Role == registry.Agent && strings.Contains(got, rotateCA) {
-			t.Errorf("%s: an agent has no CA keys, but the output is %q", name, got)
+		got := c.eviction.String()
+		if !strings.Contains(got, c.want) || !strings.HasSuffix(got, "\nNext: "+c.next+"\n") || strings.Count(got, "\n") > 5 {
+			t.Errorf("%s: want a few lines with %q and the command %q:\n%s", name, c.want, c.next, got)
 		}
 	}
 }
