@@ -18,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/server"
@@ -102,7 +103,7 @@ func problemsOf(report doctor.Report) error {
 // hostFindings returns the preflight checks that did not pass, and the number of those that did.
 func hostFindings(cfg config.Config) []finding.Finding {
 	role := preflight.Server
-	if keys, err := bundle.Installed(cfg.Paths()); err == nil && !keys {
+	if keys, err := bundle.Installed(cfg.Paths()); err == nil && !keys && !datastore.HasCluster(cfg) {
 		_, joined, _ := membership.Read(cfg.Paths())
 		configured, _, _ := token.FromConfig(cfg) // all that is left of an agent without its disk
 		if joined || configured.Role == token.Agent {

@@ -5,7 +5,7 @@
 //	Read(disk) ─┼─► Plan ─► keys, certificates, kubeconfigs
 //	now ────────┘
 //
-// Engine never replaces an existing CA; an invalid one is an error. The content of a certificate
-// comes from the configuration only, never from a request. Package rotation replaces the CAs of a
-// running cluster.
+// Engine never replaces an existing CA; an invalid one is an error. It creates CAs only while the machine
+// has no cluster. The content of a certificate comes from the configuration only, never from a request.
+// Package rotation replaces the CAs of a running cluster.
 package pki

@@ -191,6 +191,9 @@ func (e *Engine) wait() time.Duration {
 
 // change completes an interrupted adoption, and calls do with what is on disk, under the lock.
 func (e *Engine) change(do func(map[string]Found) error) error {
+	if err := CheckKeys(e.cfg.Paths()); err != nil {
+		return err
+	}
 	return e.locked(func() error {
 		if err := e.finishAdoption(); err != nil {
 			return err

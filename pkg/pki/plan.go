@@ -80,7 +80,7 @@ func Plan(table []Entry, found map[string]Found, now time.Time) ([]Action, error
 
 // usable returns an error if a CA on disk is invalid.
 func usable(e Entry, f Found, now time.Time) error {
-	const restore = "restore it from a backup, or remove both files if nothing trusts it yet"
+	const restore = "restore it from a backup, or remove both files, which a server then takes from a snapshot"
 	switch {
 	case f.CertErr != nil:
 		return fmt.Errorf("CA %s: %w; %s", e.Name, f.CertErr, restore)

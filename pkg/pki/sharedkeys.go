@@ -40,6 +40,16 @@ func (k *SharedKeys) keyFiles(p config.Paths) []sharedFile {
 	return []sharedFile{{private, &k.ServiceAccount.Key}, {public, &k.ServiceAccount.Cert}, {SealingFile(p), &k.Sealing}}
 }
 
+// files returns all files, for writing them.
+func (k *SharedKeys) files(p config.Paths) []sharedFile {
+	files := k.keyFiles(p)
+	for _, name := range CANames {
+		ca, pair := CAFiles(p, name), k.Pairs[name]
+		files = append(files, sharedFile{ca.Key, &pair.Key}, sharedFile{ca.Cert, &pair.Cert})
+	}
+	return files
+}
+
 const (
 	// generationFile contains the generation of this server's keys.
 	generationFile = "generation.json"
@@ -125,12 +135,7 @@ func (e *Engine) finishAdoption() error {
 	if found, err := atomicfile.ReadJSON(path, &next); err != nil || !found {
 		return err
 	}
-	files := next.keyFiles(e.cfg.Paths())
-	for _, name := range CANames {
-		ca, pair := CAFiles(e.cfg.Paths(), name), next.Pairs[name]
-		files = append(files, sharedFile{ca.Key, &pair.Key}, sharedFile{ca.Cert, &pair.Cert})
-	}
-	for _, f := range files {
+	for _, f := range next.files(e.cfg.Paths()) {
 		if err := atomicfile.Write(f.path, *f.content, keyMode); err != nil {
 			return fmt.Errorf("adopt shared keys: %w", err)
 		}

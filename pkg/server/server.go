@@ -18,7 +18,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/host/membership"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
@@ -31,6 +30,9 @@ const startMemory = 168 << 20
 // component requests that. The source is where the configuration comes from. The guard is nil
 // unless this version is on trial.
 func Run(ctx context.Context, cfg config.Config, source reload.Source, r Recovery, guard *bootguard.Guard) error {
+	if err := r.recoverKeys(ctx, cfg); err != nil {
+		return err
+	}
 	cfg, err := r.restoreFirst(ctx, cfg, &source)
 	if err != nil {
 		return err
@@ -46,10 +48,9 @@ func Run(ctx context.Context, cfg config.Config, source reload.Source, r Recover
 
 // Identity describes the start of a server, for a comparison with what the machine remembers.
 func Identity(cfg config.Config, r Recovery) identity.Start {
-	ca := pki.CAFiles(cfg.Paths(), pki.ServerCA)
 	return identity.Start{
 		Paths: cfg.Paths(), Server: true, Restore: r.Restore, Joins: cfg.Server != "" || cfg.Datastore.Endpoint != "",
-		HasData: datastore.HasCluster(cfg) && (atomicfile.Exists(ca.Key) || atomicfile.Exists(ca.Cert)),
+		HasData: datastore.HasCluster(cfg),
 	}
 }
 

@@ -117,6 +117,11 @@ func checkExternalDatastore(t *testing.T, short string, h *hosts.Host, db databa
 			t.Errorf("kelp restarted while the datastore was paused: the processes were %s and are %s", before, after)
 		}
 	}
+	// A server that has lost only its keys gets them from the datastore.
+	one.MustStopKelp(t)
+	one.MustShell(t, "rm -r "+scenario.TLSDir)
+	one.MustStartKelp(t)
+	one.AwaitOutput(t, caKeysHash, two.MustShell(t, caKeysHash))
 	// The first server loses its data and joins as a new machine.
 	if err := one.Kill9(t.Context(), "kelp"); err != nil {
 		t.Fatal(err)

@@ -253,9 +253,12 @@ func checkClockSet(now, built time.Time) []Finding {
 		"set the clock, or wait for chrony or systemd-timesyncd: systemd restarts kelp").WithCommand("timedatectl set-ntp true")}
 }
 
-// checkCertificates reports CAs that are damaged or not valid yet, so that no certificates can be
-// issued.
+// checkCertificates reports CAs that are missing, damaged or not valid yet, so that no certificates
+// can be issued.
 func checkCertificates(cfg config.Config, now time.Time) []Finding {
+	if err := pki.CheckKeys(cfg.Paths()); err != nil && !datadir.IsFormat1(cfg.Paths()) { // its migration adds keys
+		return []Finding{failure("certificates", err.Error(), hint.Of(err))}
+	}
 	table := pki.Table(cfg)
 	found, err := pki.Read(table)
 	if err == nil {

@@ -58,6 +58,15 @@ func share(ctx context.Context, cfg config.Config, documents *state.Store, creat
 	return err
 }
 
+// Stored returns the encrypted keys in an external datastore.
+func Stored(ctx context.Context, documents *state.Store) ([]byte, error) {
+	stored, err := state.Get[shared](ctx, documents, document)
+	if err == nil && stored.Hash == "" {
+		err = errors.New("the external datastore contains no cluster")
+	}
+	return stored.Sealed, err
+}
+
 // Reseal encrypts the keys in an external datastore with the current secret of the server token.
 func Reseal(ctx context.Context, cfg config.Config, documents *state.Store) error {
 	sealed, hash, err := SealWithServerToken(cfg.Paths())

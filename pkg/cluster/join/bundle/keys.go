@@ -55,6 +55,17 @@ func read(p config.Paths) (Keys, error) {
 // SealingKeys returns the content of the file with the sealing keys.
 func (k Keys) SealingKeys() []byte { return k[sealingKeys] }
 
+// Shared returns the keys without the tokens. A bundle does not say which generation they are.
+func (k Keys) Shared() pki.SharedKeys {
+	shared := pki.SharedKeys{
+		Pairs: map[string]pki.Pair{}, Sealing: k.SealingKeys(), ServiceAccount: pki.Pair{Cert: k["service-account.pub"], Key: k["service-account.key"]},
+	}
+	for _, name := range pki.CANames {
+		shared.Pairs[name] = pki.Pair{Cert: k[name+".crt"], Key: k[name+".key"]}
+	}
+	return shared
+}
+
 // Install writes the keys to a machine without any. If it fails, it can be called again.
 func (k Keys) Install(p config.Paths) error {
 	paths := files(p)
