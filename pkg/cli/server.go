@@ -87,7 +87,7 @@ func startServer(c *cli.Context, usage error) (err error) {
 	err = health.ConfigInvalid.Wrap(errors.Join(usage, err))
 	source = rejectFlags(withLast(source, loaded), usage)
 	recovery := server.Recovery{Restore: c.String(restoreFlag), Reset: c.Bool(resetFlag)}
-	if recovery.Restores(loaded) {
+	if recovery.Restores(loaded) && !server.KeepsCluster(loaded) {
 		source.Last = nil // the snapshot can be that of a cluster with other settings
 	}
 	wasAgent := recovery.Restore == "" && role.Changes(loaded, role.Server)

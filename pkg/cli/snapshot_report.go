@@ -3,19 +3,24 @@ package cli
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/kelp-project/kelp/pkg/backup/restore"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// printRestoredCluster says what a restore of the cluster has done.
+// printRestoredCluster says what a restore of the cluster has done, and ends with the next command.
 func printRestoredCluster(w io.Writer, r restore.Record) error {
-	fmt.Fprintf(w, "restored %s. Start kelp now.", r.File)
-	if len(r.Kept) > 0 {
-		fmt.Fprint(w, " Backups of the old data:")
+	var b strings.Builder
+	fmt.Fprintf(&b, "Restored the cluster from %s.\n", r.File)
+	switch {
+	case r.Report.WayBack != "":
+		fmt.Fprintf(&b, "To undo that: kelp snapshot restore %s\n", r.Report.WayBack)
+	case len(r.Kept) > 0:
+		fmt.Fprintf(&b, "The old datastore is in %s.\n", strings.Join(r.Kept, " and "))
 	}
-	for _, path := range r.Kept {
-		fmt.Fprint(w, "\n  "+path)
-	}
-	_, err := fmt.Fprint(w, "\n", r.Report)
+	b.WriteString(r.Report.String())
+	b.WriteString("Next: systemctl start kelp\n")
+	_, err := io.WriteString(w, printable.Text(b.String()))
 	return err
 }

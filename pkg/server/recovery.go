@@ -22,7 +22,8 @@ import (
 // Restore replaces the datastore of this server with a snapshot. kelp must not be running.
 func Restore(ctx context.Context, cfg config.Config, file string, opts restore.Options) (r restore.Record, err error) {
 	err = whileStopped(ctx, cfg, func() (err error) {
-		if r, err = restore.Run(ctx, cfg, file, opts); err != nil {
+		tryToRecoverKeys(ctx, cfg)
+		if r, err = restore.Run(ctx, cfg, file, withInputs(ctx, cfg, opts)); err != nil {
 			return err
 		}
 		return forgetOldData(cfg.Paths())
@@ -138,7 +139,7 @@ func (r Recovery) begin(ctx context.Context, cfg config.Config, peers rejoin.Pee
 		return plan, false, err
 	}
 	process.NotifyStatus("restoring snapshot")
-	restored, err = plan.Restore(ctx, cfg, *r.options)
+	restored, err = plan.Restore(ctx, cfg, withInputs(ctx, cfg, *r.options))
 	if err != nil || !restored {
 		return plan, false, err
 	}

@@ -7,12 +7,14 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup/restore"
 	"github.com/kelp-project/kelp/pkg/backup/save"
+	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/rejoin"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
 
@@ -36,6 +38,13 @@ func (r *Recovery) restoreFirst(ctx context.Context, cfg config.Config, source *
 		cfg, source.Origins, err = source.Load(nil)
 	}
 	return cfg, err
+}
+
+// KeepsCluster reports whether this server has the keys of a cluster with a local datastore. It then restores only the
+// snapshots of that cluster, so its last valid configuration and its last working inputs stay useful.
+func KeepsCluster(cfg config.Config) bool {
+	hasKeys, _ := bundle.Installed(cfg.Paths()) // the restore reports the error
+	return hasKeys && !atomicfile.Exists(cfg.Paths().ExternalFile)
 }
 
 // restoreComponents lists the steps that a restore has left to this start, if any.

@@ -46,7 +46,7 @@ func TestRecoveryOfThreeServers(t *testing.T) {
 	s, output := store.Recover(t, "rec-new", token)
 	_, forAgents, _ := strings.Cut(output, "run on each of them:\n")
 	forAgents, _, _ = strings.Cut(forAgents, "For an agent that is lost")
-	if !strings.Contains(output, "  "+agent.Name+"\n") || forAgents == "" {
+	if !strings.Contains(output, "this server: "+agent.Name+".") || forAgents == "" {
 		t.Fatal("the restore does not say what to do on the agent")
 	}
 	agent.MustShell(t, strings.ReplaceAll(forAgents, "kelp-agent", "kelp")) // the name of the unit on test hosts

@@ -11,7 +11,6 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
-	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes/catalog"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 )
@@ -19,8 +18,8 @@ import (
 // catalogTimeout limits the search for the report. The first start searches without a limit.
 const catalogTimeout = 30 * time.Second
 
-// newestBackups describes the newest backup of each volume next to the snapshot. It prefers a consistent backup.
-func (m *setup) newestBackups(ctx context.Context, at repository.Location) (lines []string) {
+// backupsToHandle describes the backups next to the snapshot that the next start does not restore by itself.
+func (m *setup) backupsToHandle(ctx context.Context, at repository.Location) (lines []string) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
 	stores := repository.NewStores(func(ctx context.Context) (repository.Bucket, error) {
@@ -30,7 +29,7 @@ func (m *setup) newestBackups(ctx context.Context, at repository.Location) (line
 	})
 	entries, err := catalog.New(m.cfg.Paths(), nil, stores).Read(ctx, at)
 	if err != nil {
-		return []string{"unknown until the start: " + err.Error()}
+		return []string{"could not read them, so check kelp volume list after the start: " + err.Error()}
 	}
 	all := map[string]repository.Record{}
 	for _, e := range entries {
@@ -41,14 +40,28 @@ func (m *setup) newestBackups(ctx context.Context, at repository.Location) (line
 		}
 	}
 	for _, backups := range repository.ByVolume(all) {
-		consistent := slices.IndexFunc(backups, func(b repository.Stored) bool { return !b.FreezeFailed() })
-		b := backups[max(consistent, 0)]
-		line := fmt.Sprintf("%s: %s in %s, backed up at %s", b.Repository.Claim, printable.Size(b.Bytes), b.Set, b.Time.UTC().Format(time.RFC3339))
-		if b.FreezeFailed() {
-			line += "; it is not consistent, so only kelp volume restore --snapshot takes it"
+		if line := m.original.adviceFor(backups, m.snapshot.Created); line != "" {
+			lines = append(lines, line)
 		}
-		lines = append(lines, line)
 	}
 	slices.Sort(lines)
 	return lines
+}
+
+// adviceFor returns what to do about the backups of one volume, the newest first, or "". Saved is the time of
+// the snapshot.
+func (o original) adviceFor(backups []repository.Stored, saved time.Time) string {
+	newest := backups[0]
+	claim := newest.Repository.Claim
+	inSnapshot := slices.Contains(o.claims, claim)
+	isConsistent := slices.ContainsFunc(backups, func(b repository.Stored) bool { return !b.FreezeFailed() })
+	switch {
+	case !inSnapshot && !newest.Time.After(saved):
+		return "" // the claim was deleted before the snapshot
+	case !isConsistent:
+		return fmt.Sprintf("%s has no consistent backup; after the start: kelp volume restore %[1]s --snapshot %s", claim, newest.Set)
+	case !inSnapshot:
+		return fmt.Sprintf("%s is newer than the snapshot; after the start: kelp volume restore %[1]s", claim)
+	}
+	return ""
 }

@@ -160,9 +160,8 @@ func (m *setup) requestVolumes(ctx context.Context, next fencing.Epoch) error {
 	r.Saved = m.snapshot.Created
 	r.Prefer = m.opts.Prefer
 	m.report.OnlyBackups = r.Prefer == copies.PreferBackup || next.Drill != nil
-	m.report.NewerData = !r.RollBack
 	if !r.RollBack || next.Drill != nil {
-		m.report.Newest = m.newestBackups(ctx, r.From)
+		m.report.Backups = m.backupsToHandle(ctx, r.From)
 	}
 	return volumes.RequestRecovery(m.cfg.Paths(), r)
 }

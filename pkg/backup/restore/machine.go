@@ -64,6 +64,8 @@ func (m *setup) plan(last Record) (err error) {
 		for _, image := range m.original.images {
 			m.report.Images = append(m.report.Images, image.Name)
 		}
+	} else if err := m.checkOwnInputs(); err != nil {
+		return err
 	}
 	m.lost = chooseLost(machines, m.cfg.Node.Name, m.opts, func(server string) bool {
 		// A second restore brings back the servers that the first one has removed.
@@ -114,12 +116,17 @@ func (m *setup) planSettings(machines []registry.Machine) (err error) {
 		return errors.Join(checkSettings(m.cfg, m.snapshot), err)
 	}
 	m.report.Settings, m.report.LeftOut = p.toWrite(), p.leftOut
-	return nil
+	return m.leaveOutInvalid(stopsDatastore) // the other checks need the files
 }
 
 // filesDir returns where a restore unpacks the files of all servers.
 func filesDir(p config.Paths) string {
 	return filepath.Join(filepath.Dir(p.Restored), "restored-files")
+}
+
+// hostFiles returns the directory below which apply unpacks the files that the restored settings refer to.
+func (m *setup) hostFiles() string {
+	return filepath.Join(filesDir(m.cfg.Paths()), m.model, backup.HostDir)
 }
 
 // apply unpacks the files of the snapshot, and installs them and the settings on a new machine. It
@@ -137,11 +144,14 @@ func (m *setup) apply() error {
 	}); err != nil || !m.isNew {
 		return err
 	}
-	root := filepath.Join(dir, m.model, backup.HostDir)
+	root := m.hostFiles()
 	for _, file := range backup.ReferencedFiles(m.cfg, root) {
 		if _, err := m.place(filepath.Join(root, file), file); err != nil {
 			return err
 		}
+	}
+	if err := m.checkRestoredInputs(); err != nil {
+		return err
 	}
 	for _, name := range names {
 		server, rest, _ := strings.Cut(name, "/")

@@ -146,7 +146,7 @@ func TestNewMachineGetsSettingsAndFilesOfTheSnapshot(t *testing.T) {
 	if err != nil || got.Snapshots.Retain != 7 || got.Network.ClusterCIDRs[0].String() != "10.50.0.0/16" || len(got.Node.Labels) != 1 || len(got.Node.IPs) != 0 {
 		t.Errorf("the next start loads\n%v: %v", got, err)
 	}
-	for _, want := range []string{"node.ips: 192.0.2.1 (belongs to the old machine)", "both.yaml exists with other content", "the files of server two", "cluster:\n  one\n  two\n", "  worker\n"} {
+	for _, want := range []string{"node.ips: 192.0.2.1 (belongs to the old machine)", "both.yaml exists with other content", "the files of server two", "cluster: one, two.\n", "server: worker."} {
 		if !strings.Contains(m.report.String(), want) {
 			t.Errorf("the report lacks %q:\n%s", want, m.report)
 		}

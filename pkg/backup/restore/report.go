@@ -21,8 +21,9 @@ type Report struct {
 	FilesDir    string   // has the files of all servers, "" if the snapshot has none
 	LeftOut     []string // settings and files, each with the reason
 	Missing     []string // what the snapshot lacks
-	Newest      []string // the backup of each volume next to the snapshot
-	NewerData   bool     // volumes can have data that is newer than the snapshot
+	Fallback    []string // mistakes in inputs, in whose place the next start uses the last working inputs
+	Rejected    []string // mistakes in inputs with which kelp starts
+	Backups     []string // of volumes, next to the snapshot, that need a command of the user
 	Volumes     *snapshotfile.Volumes
 	Images      []string       // imported ones, if this machine is new and so lacks them
 	LacksImages []string       // those of them that the backups do not have in full
@@ -34,6 +35,11 @@ type Report struct {
 	Removed []string // machines that the next start removes
 	Agents  []string // agents that stay, if they cannot know the address of this server
 	Server  string   // its URL
+
+	// WayBack is the name of the snapshot of the data that was replaced, or "".
+	WayBack string
+
+	keepsInputs bool // the last valid configuration and the last working inputs stay
 }
 
 func (r *Report) addMachines(all []registry.Machine, lost []lostMachine, node, api string) {
@@ -51,77 +57,84 @@ func (r *Report) addMachines(all []registry.Machine, lost []lostMachine, node, a
 	}
 }
 
-// String returns the report as paragraphs for the user. It is empty if there is nothing to report.
+// String returns the report as lines for the user: what the restore has done, and then what needs an action.
+// It is empty if there is nothing to report.
 func (r Report) String() string {
 	var b strings.Builder
 	list := func(heading string, items []string) {
 		if len(items) > 0 {
-			fmt.Fprintf(&b, "\n%s:\n  %s\n", heading, strings.Join(items, "\n  "))
+			fmt.Fprintf(&b, "%s:\n  %s\n", heading, strings.Join(items, "\n  "))
 		}
 	}
-	list("Wrote these settings to "+r.ConfigFile, r.Settings)
-	if r.Files > 0 {
-		fmt.Fprintf(&b, "\nInstalled manifests, chart archives and files that the settings refer to: %d\n", r.Files)
-	}
-	list("Left out", r.LeftOut)
-	list("The snapshot lacks", r.Missing)
-	stored := slices.DeleteFunc(slices.Clone(r.Images), func(name string) bool { return slices.Contains(r.LacksImages, name) })
-	list("The backups lack these imported images. Unless another server has them, run kelp image import for them after the start", r.LacksImages)
-	list("The next start gets these imported images from the backups, and kelp doctor names those that it cannot read", stored)
-	if r.FilesDir != "" {
-		fmt.Fprintf(&b, "\nThe configuration, manifests and chart archives of all servers are in %s\n", r.FilesDir)
+	b.WriteString(r.installed())
+	if len(r.Removed) > 0 && r.Drill == nil {
+		fmt.Fprintf(&b, "The start removes the lost machines from the cluster: %s.\n", strings.Join(r.Removed, ", "))
 	}
 	b.WriteString(r.volumes())
-	list("The newest backups next to the snapshot (for a claim that it lacks, run kelp volume restore CLAIM after the start)", r.Newest)
-	if r.NewerData {
-		b.WriteString("\nVolumes can have data that is newer than the snapshot. If you have updated an application since the snapshot, " +
-			"its older version will start with that data, so repeat the update right after the start.\n")
+	list("Correct these inputs; until then, kelp uses the last ones that worked", r.Fallback)
+	list("Correct these inputs, which kelp rejects", r.Rejected)
+	if r.FilesDir != "" {
+		list(fmt.Sprintf("Left out (the old server's files are in %s)", r.FilesDir), r.LeftOut)
+	} else {
+		list("Left out", r.LeftOut)
 	}
+	list("The snapshot lacks", r.Missing)
+	list("The backups lack these images; unless another server has them, run kelp image import after the start", r.LacksImages)
+	list("Backups of volumes", r.Backups)
 	if r.Drill != nil {
-		list("These workloads are tied to nodes of the original. The drill ignores that, but a recovery does not", r.Tied)
+		list("These workloads are tied to nodes of the original, which only a drill ignores", r.Tied)
 		return b.String() + r.drill()
 	}
-	list("These workloads are tied to lost nodes. They start when you change them, or label a node with kelp kubectl label node", r.Tied)
-	if r.RollBack {
-		fmt.Fprintf(&b, "A volume that is not replaced within %.0f hours keeps its data. kelp volume list names the newer data that a rollback passes over.\n", volumes.RollBackPeriod.Hours())
-	}
-	list("The next start removes these lost machines from the cluster", r.Removed)
-	list("These agents stay in the cluster", r.Agents)
+	list("These workloads are tied to lost nodes, and wait until you change them or label a node", r.Tied)
 	if len(r.Agents) > 0 {
-		fmt.Fprintf(&b, "Unless they connect through a name or a load balancer that now leads here, run on each of them:\n"+
-			"  mkdir -p %[1]s\n  echo 'server: \"%[2]s\"' >%[1]s/99-server.yaml\n  systemctl restart kelp-agent\n"+
-			"For an agent that is lost, run on this server:\n  kelp node evict NAME\n  kelp volume restore --lost\n", config.DropIns(config.DefaultFile), r.Server)
+		fmt.Fprintf(&b, "These agents do not know this server: %[1]s. Unless a name or a load balancer leads them here, run on each of them:\n"+
+			"  mkdir -p %[2]s; echo 'server: \"%[3]s\"' >%[2]s/99-server.yaml; systemctl restart kelp-agent\n"+
+			"For an agent that is lost, run here after the start: kelp node evict NAME\n",
+			strings.Join(r.Agents, ", "), config.DropIns(config.DefaultFile), r.Server)
 	}
 	return b.String()
 }
 
-// drill returns the paragraph about a drill.
+// installed returns the line about the settings and files of a new machine, or "".
+func (r Report) installed() string {
+	switch {
+	case r.ConfigFile != "" && r.Files > 0:
+		return fmt.Sprintf("Wrote the settings to %s, and installed manifests and other files: %d.\n", r.ConfigFile, r.Files)
+	case r.ConfigFile != "":
+		return fmt.Sprintf("Wrote the settings to %s.\n", r.ConfigFile)
+	case r.Files > 0:
+		return fmt.Sprintf("Installed manifests and other files: %d.\n", r.Files)
+	}
+	return ""
+}
+
+// drill returns the lines about a drill.
 func (r Report) drill() string {
 	reach := "nothing outside this machine"
 	if len(r.Drill.Allow) > 0 {
 		reach = "only this machine and " + strings.Join(config.Texts(r.Drill.Allow), ", ")
 	}
-	return "\nThis is a drill. All pods and volumes come to this machine, and the original is not changed.\n" +
-		"The pods reach " + reach + ".\n" +
-		"kelp status lists what is back. To end the drill and delete kelp with all its data on this machine: " + packaging.RemoveCommand() + "\n"
+	return fmt.Sprintf("This is a drill: the original is not changed, the pods reach %s, and kelp status lists what is back.\n"+
+		"To end the drill and delete kelp with all its data on this machine: %s\n", reach, packaging.RemoveCommand())
 }
 
-// volumes returns the paragraph about volumes.
+// volumes returns the line about volumes, or "".
 func (r Report) volumes() string {
-	const progress = " The command kelp volume list shows the progress.\n"
-	source := "newest copy, which can be in the trash of a node"
+	const progress = "; kelp volume list shows the progress.\n"
+	source := "newest copy"
 	if r.OnlyBackups {
 		source = "newest backup"
 	}
+	hours := volumes.RollBackPeriod.Hours()
 	switch {
 	case r.Volumes != nil && r.RollBack:
-		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start replaces their data."+progress, r.Volumes.Count)
+		return fmt.Sprintf("Volumes in the snapshot: %d. The start replaces their data, if it can within %.0f hours"+progress, r.Volumes.Count, hours)
 	case r.Volumes != nil:
-		return fmt.Sprintf("\nVolumes in the snapshot: %d. The next start gives each lost or missing one its %s. The others keep their data."+progress, r.Volumes.Count, source)
+		return fmt.Sprintf("Volumes in the snapshot: %d. The start gives each missing volume its %s, and the others keep their data"+progress, r.Volumes.Count, source)
 	case r.RollBack:
-		return "\nThe snapshot has no volumes. The next start replaces the data of each volume by its last backup before the snapshot, if it has one." + progress
+		return fmt.Sprintf("The snapshot has no volumes. The start gives each volume its last backup before the snapshot, if it can within %.0f hours"+progress, hours)
 	case len(r.Removed) > 0:
-		return "\nThe snapshot has no volumes. The next start gives each lost volume its " + source + ", if it has one.\n"
+		return fmt.Sprintf("The snapshot has no volumes. The start gives each lost volume its %s, if it has one"+progress, source)
 	}
 	return ""
 }

@@ -22,6 +22,7 @@ import (
 const (
 	nodesKey   = "/registry/minions/"
 	podsKey    = "/registry/pods/"
+	claimsKey  = "/registry/persistentvolumeclaims/"
 	volumesKey = "/registry/persistentvolumes/"
 )
 
@@ -37,6 +38,7 @@ type original struct {
 	members  []registry.Machine // those with a record that belong to the cluster
 	nodes    []corev1.Node
 	images   []imported.Image
+	claims   []string      // as NAMESPACE/NAME
 	backups  []string      // the IDs of those of its volumes
 	labels   []string      // that users have given its Nodes, as KEY=VALUE; each key once
 	settings config.Config // of the cluster
@@ -64,6 +66,8 @@ func survey(s *snapshotfile.Snapshot) (o original, err error) {
 			for _, b := range record.Backups {
 				o.backups = append(o.backups, b.ID)
 			}
+		case strings.HasPrefix(key, claimsKey):
+			o.claims = append(o.claims, strings.TrimPrefix(key, claimsKey))
 		case strings.HasPrefix(key, nodesKey) && backup.DecodeObject(kv, &node) == nil:
 			o.nodes = append(o.nodes, node)
 		}

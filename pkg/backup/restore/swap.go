@@ -22,10 +22,11 @@ func swap(ctx context.Context, to Target, next fencing.Epoch, r Record) (_ Recor
 	} else {
 		log.G(ctx).WithField("name", kind).Info("restored snapshot")
 	}
-	// The snapshot can be that of a cluster with other settings.
-	for _, file := range []string{to.Paths.WorkingInputs, to.Paths.LastConfig} {
-		if err := atomicfile.Remove(file); err != nil {
-			return r, err
+	if !r.Report.keepsInputs {
+		for _, file := range []string{to.Paths.WorkingInputs, to.Paths.LastConfig} {
+			if err := atomicfile.Remove(file); err != nil {
+				return r, err
+			}
 		}
 	}
 	// The version file is about the data that was replaced, which can be that of a newer release.

@@ -94,7 +94,7 @@ func New(opts Options) *Keeper {
 func (k *Keeper) EndTrial() { k.onTrial.Store(false) }
 
 // enabled reports whether a component may fall back. A machine without a last valid configuration has
-// never been ready, or was restored, or has changed its role.
+// never been ready, or has got another cluster or another role.
 func (k *Keeper) enabled() bool {
 	return !k.opts.Config.DisableFallback && !k.onTrial.Load() && k.opts.Source.Last != nil
 }

@@ -28,6 +28,8 @@ var servers = []Claim{
 	{Name: "TestInvalidConfigurationDoesNotStopKelp", Packages: []string{"pkg/config", "pkg/config/reload"}},
 	{Name: "TestMistakesInInputsSurviveARestart", Packages: []string{"pkg/config/inputs", "pkg/daemon/fallback"}},
 	{Name: "TestSameMistakeOnAllServersSurvivesAPowerCut", Packages: []string{"pkg/daemon/fallback"}},
+	{Name: "TestRestoreEndsWithAServerThatStarts", Packages: []string{"pkg/backup/restore", "pkg/daemon/fallback"}},
+	{Name: "TestLostKeysComeBack", Packages: []string{"pkg/backup/restore", "pkg/pki", "pkg/cluster/identity"}},
 	{Name: "TestComponentArguments", Packages: []string{"pkg/internal/arguments"}},
 	{
 		Name: "TestGuide",
