@@ -85,6 +85,8 @@ type Options struct {
 	Confirm func() error
 	// Choose asks the user whether the data goes back with the images, or stays. If it is nil, the restore stops instead.
 	Choose func(*versions.Error) (takeBack bool, err error)
+	// Inputs checks the inputs of the next start. It may be nil.
+	Inputs Inputs
 
 	evicted []string // the members in the snapshot that were evicted later
 }
