@@ -98,7 +98,7 @@ func TestFullDiskOfVolumeLosesNothing(t *testing.T) {
 		t.Errorf("the failed restore has changed the volume from\n%s\nto\n%s", want, got)
 	}
 	must(t, os.Remove(storage+"/filler"))
-	expectFiles(t, storage+"/*", 3)
+	expectFiles(t, storage+"/*", 2) // the directory and its marker: the backup has found no room for a history
 	must(t, restore())
 	w.expect("data", "agent", "first")
 }
