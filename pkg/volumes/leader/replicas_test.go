@@ -57,8 +57,8 @@ func TestOperatorIsFoundThroughWorkloads(t *testing.T) {
 		{ownerRefs("batch/v1", "Job", "dump"), ""},
 	} {
 		got, err := c.replicaOf(t.Context(), &corev1.Pod{ObjectMeta: meta("pod", step.owners)})
-		if err != nil || strings.Join(got.of, ", ") != step.want {
-			t.Errorf("a pod of %v is a replica of %q, want %q: %v", step.owners, got.of, step.want, err)
+		if err != nil || strings.Join(got.Of, ", ") != step.want {
+			t.Errorf("a pod of %v is a replica of %q, want %q: %v", step.owners, got.Of, step.want, err)
 		}
 	}
 }

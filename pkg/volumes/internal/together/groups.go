@@ -58,19 +58,20 @@ func claimsOfPods(object runtime.Object, known []string) [][]string {
 	switch o := object.(type) {
 	case *corev1.Pod:
 		if o.Status.Phase != corev1.PodSucceeded && o.Status.Phase != corev1.PodFailed {
-			return [][]string{claimsIn(o.Namespace, o.Spec)}
+			return [][]string{ClaimsIn(o.Namespace, o.Spec)}
 		}
 	case *appsv1.Deployment:
-		return [][]string{claimsIn(o.Namespace, o.Spec.Template.Spec)}
+		return [][]string{ClaimsIn(o.Namespace, o.Spec.Template.Spec)}
 	case *batchv1.CronJob:
-		return [][]string{claimsIn(o.Namespace, o.Spec.JobTemplate.Spec.Template.Spec)}
+		return [][]string{ClaimsIn(o.Namespace, o.Spec.JobTemplate.Spec.Template.Spec)}
 	case *appsv1.StatefulSet:
 		return claimsOfReplicas(o, known)
 	}
 	return nil
 }
 
-func claimsIn(namespace string, pod corev1.PodSpec) (claims []string) {
+// ClaimsIn returns the claims that the spec of a pod names, as namespace/name.
+func ClaimsIn(namespace string, pod corev1.PodSpec) (claims []string) {
 	for _, v := range pod.Volumes {
 		if v.PersistentVolumeClaim != nil {
 			claims = append(claims, namespace+"/"+v.PersistentVolumeClaim.ClaimName)
@@ -79,8 +80,9 @@ func claimsIn(namespace string, pod corev1.PodSpec) (claims []string) {
 	return claims
 }
 
-// claimsOfReplicas takes the ordinals from the names of the known claims, because the set can have no replicas.
-func claimsOfReplicas(set *appsv1.StatefulSet, known []string) [][]string {
+// ClaimsByOrdinal returns the known claims that come from the templates of a StatefulSet. It takes the ordinals from
+// their names, because the set can have no replicas.
+func ClaimsByOrdinal(set *appsv1.StatefulSet, known []string) map[uint64][]string {
 	byOrdinal := map[uint64][]string{}
 	for _, template := range set.Spec.VolumeClaimTemplates {
 		for _, name := range known {
@@ -91,9 +93,13 @@ func claimsOfReplicas(set *appsv1.StatefulSet, known []string) [][]string {
 			}
 		}
 	}
-	shared := claimsIn(set.Namespace, set.Spec.Template.Spec)
+	return byOrdinal
+}
+
+func claimsOfReplicas(set *appsv1.StatefulSet, known []string) [][]string {
+	shared := ClaimsIn(set.Namespace, set.Spec.Template.Spec)
 	pods := [][]string{shared}
-	for _, own := range byOrdinal {
+	for _, own := range ClaimsByOrdinal(set, known) {
 		pods = append(pods, slices.Concat(shared, own))
 	}
 	return pods
