@@ -101,6 +101,9 @@ Several claims, or with --all the claims of a namespace, are restored together f
 which must have all of them. Their pods stay stopped until the last volume is in place. If one
 volume fails, all keep their data.
 
+The backups of the replicas of a StatefulSet or operator are from different moments. To replace
+their data, confirm that on a terminal, or pass --replace-replicas; --yes is not enough.
+
 Examples:
   # Go back to the newest backup
   kelp volume restore shop/data
@@ -119,7 +122,7 @@ Examples:
 
   # Put the volumes of evicted nodes on other nodes
   kelp volume restore --lost`,
-			Flags: flags(snapshot(), yesFlag(), preferFlag(copies.PreferBackup, "backup, or newest if the node is lost"),
+			Flags: flags(snapshot(), yesFlag(), replicasFlag(), preferFlag(copies.PreferBackup, "backup, or newest if the node is lost"),
 				&cli.StringFlag{Name: "node", Usage: "Put the volume on this `NODE`", DefaultText: "its node, or any if that is gone"},
 				&cli.StringFlag{Name: "to", Usage: "Restore into this new `CLAIM`, and leave the original unchanged"},
 				&cli.BoolFlag{Name: "all", Usage: "Restore all volumes of the namespace together, from one snapshot", DisableDefaultText: true},
@@ -148,7 +151,8 @@ Examples:
 
   # Put older data into a new claim
   kelp volume undelete shop/data --id k3m5q7xwab --to data-old`,
-			Flags:  flags(entry(), yesFlag(), preferFlag(copies.PreferTrash, "trash"), &cli.StringFlag{Name: "to", Usage: "Put the data into this new `CLAIM`, and leave the original unchanged"}),
+			Flags: flags(entry(), yesFlag(), replicasFlag(), preferFlag(copies.PreferTrash, "trash"),
+				&cli.StringFlag{Name: "to", Usage: "Put the data into this new `CLAIM`, and leave the original unchanged"}),
 			Action: withVolumes(1, 1, undeleteVolume),
 		}, {
 			Name: "import", Usage: "Fill a claim from a directory or a tar archive", ArgsUsage: "CLAIM DIRECTORY|ARCHIVE|-",
@@ -162,7 +166,7 @@ Examples:
 
   # Copy a directory of another machine into a volume on worker-2
   ssh old tar -C /srv/shop --xattrs --sparse -c . | kelp volume import shop/data - --node worker-2`,
-			Flags: flags(
+			Flags: flags(replicasFlag(),
 				&cli.StringFlag{Name: "node", Usage: "Create the volume of a pending claim on this `NODE`", DefaultText: "this one"},
 				&cli.BoolFlag{Name: "replace", Usage: "Restart the pods of the claim, and move its current files to the trash", DisableDefaultText: true}),
 			Action: withVolumes(2, 2, importVolume),

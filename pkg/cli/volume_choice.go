@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
+	"github.com/kelp-project/kelp/pkg/volumes/replicas"
 )
 
 // preferFlag returns the flag that chooses between the newest copy and the kind that a command takes.
@@ -18,6 +19,12 @@ func preferFlag(other copies.Preference, byDefault string) cli.Flag {
 	return &cli.StringFlag{
 		Name: "prefer", Usage: fmt.Sprintf("Take this `COPY` of a volume, without a question: %s or %s", copies.PreferNewest, other), DefaultText: byDefault,
 	}
+}
+
+// replicasFlag returns the flag that confirms the replacement of the data of replicas. --yes does not, because a script
+// can pass it for claims that nobody has thought of as replicas.
+func replicasFlag() cli.Flag {
+	return &cli.BoolFlag{Name: replicas.Flag, Usage: "Replace the data of replicas, although their copies are from different moments", DisableDefaultText: true}
 }
 
 // preference returns the value of a preferFlag.
@@ -31,16 +38,24 @@ func preference(c *cli.Context, other copies.Preference) (copies.Preference, err
 
 // volumeQuestions returns the questions of a command that recovers volumes. Without a terminal, it has none.
 func volumeQuestions(c *cli.Context, cfg config.Config) planning.Questions {
+	q := planning.Questions{Waiting: progressTo(c.App.ErrWriter), ReplaceReplicas: c.Bool(replicas.Flag)}
 	if !asks(c) {
-		return planning.Questions{Waiting: progressTo(c.App.ErrWriter)}
+		return q
 	}
-	return planning.Questions{
-		Waiting: progressTo(c.App.ErrWriter),
-		TakeNewest: func(plans []planning.Plan) (bool, error) {
-			return choose(c, describeNewer(plans, time.Now()), "Take the newer data?")
-		},
-		Confirm: func(plans []planning.Plan) error { return confirm(c, describeLosses(plans, cfg)) },
+	q.TakeNewest = func(plans []planning.Plan) (bool, error) {
+		return choose(c, describeNewer(plans, time.Now()), "Take the newer data?")
 	}
+	q.Confirm = func(plans []planning.Plan) error { return confirmPlans(c, plans, cfg) }
+	return q
+}
+
+// confirmPlans asks whether to run the plans. If the command has since been sent to the background, nobody can
+// answer, and the data of replicas stays.
+func confirmPlans(c *cli.Context, plans []planning.Plan, cfg config.Config) error {
+	if conflict, found := planning.ReplicasIn(plans); found && !asks(c) {
+		return conflict
+	}
+	return confirm(c, describeLosses(plans, cfg))
 }
 
 // describeNewer shows both copies of each claim.
@@ -79,6 +94,9 @@ func describeLosses(plans []planning.Plan, cfg config.Config) string {
 		for _, move := range p.Moves {
 			lines = append(lines, fmt.Sprintf("For %s: %s.", p.Claim, move))
 		}
+	}
+	if conflict, found := planning.ReplicasIn(plans); found {
+		lines = append(lines, conflict.Warning())
 	}
 	return strings.Join(lines, "\n")
 }

@@ -30,6 +30,7 @@ func importVolume(ctx context.Context, v volumeCall) error {
 		return fmt.Errorf("import %s: %w", claim, err)
 	}
 	r := planning.ImportRequest{Claim: claim, Node: v.cli.String("node"), Replace: v.cli.Bool("replace"), Send: source.Send}
+	r.Questions = volumeQuestions(v.cli, v.config)
 	if !v.config.Components.DisableAgent {
 		r.Here = v.config.Node.Name
 	}

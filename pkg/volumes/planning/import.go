@@ -26,11 +26,16 @@ type ImportRequest struct {
 	Replace bool
 	// Send is that of a node.Source.
 	Send func(context.Context, io.Writer, progress.Func) error
+	Questions
 }
 
 // Import fills a claim. The leader takes the steps of a restore, for which this process sends the files.
 func (c Planner) Import(ctx context.Context, r ImportRequest, show progress.Func) Result {
-	t, err := c.planImport(ctx, r, show)
+	var t operation.Transfer
+	err := c.confirmImport(ctx, r)
+	if err == nil {
+		t, err = c.planImport(ctx, r, show)
+	}
 	t.IfEmpty = !r.Replace
 	op := operation.NewTransfer(operation.Import, t)
 	if ctx.Err() != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/replicas"
 )
 
 // Plan is how a claim gets data back.
@@ -25,6 +26,8 @@ type Plan struct {
 	Node string
 	// Replaces is the node on which the current data of the claim goes to the trash, or "".
 	Replaces string
+	// Replicas is set if that data belongs to a replica, unless the user has allowed to replace it.
+	Replicas []replicas.Set
 	// Moves follow the transfer. They bring a copy from the node that has it to Node, or other claims of its pods.
 	Moves []PlannedMove
 	Err   error
@@ -38,8 +41,10 @@ type Questions struct {
 	// TakeNewest is called with the plans that pass over a newer copy, and reports whether to take those.
 	TakeNewest func([]Plan) (bool, error)
 	// Confirm is called with the plans that replace or move data, or that do without the answer of
-	// a node. It can refuse.
+	// a node. It can refuse. Without it, a command refuses to replace the data of replicas.
 	Confirm func([]Plan) error
+	// ReplaceReplicas lets a command replace the data of replicas like that of other claims.
+	ReplaceReplicas bool
 	// Waiting is told for which node or check the command waits.
 	Waiting progress.Func
 }
@@ -100,11 +105,14 @@ func (q Questions) decide(prefer copies.Preference, plan planner) ([]Plan, error
 
 func (q Questions) confirm(plans []Plan) error {
 	harmless := func(p Plan) bool {
-		keepsAll := p.Replaces == "" && len(p.Moves) == 0
+		keepsAll := p.Replaces == "" && len(p.Replicas) == 0 && len(p.Moves) == 0
 		knowsAll := len(p.Unasked) == 0 || p.ForCopy || p.Taken.State == copies.InUse
 		return keepsAll && knowsAll || p.Err != nil
 	}
 	plans = slices.DeleteFunc(slices.Clone(plans), harmless)
+	if conflict, found := ReplicasIn(plans); found && q.Confirm == nil {
+		return conflict
+	}
 	if len(plans) == 0 || q.Confirm == nil {
 		return nil
 	}

@@ -65,7 +65,10 @@ func (c Planner) recoverClaim(ctx context.Context, r claimRequest, show progress
 		}
 		plans := []Plan{c.planClaim(ctx, found, r, prefer)}
 		spares := func(claim string) bool { return claim == r.claim || claim == r.to }
-		return plans, c.arrange(ctx, found, plans, layout{named: r.node, spares: spares})
+		if err := c.arrange(ctx, found, plans, layout{named: r.node, spares: spares}); err != nil {
+			return nil, err
+		}
+		return plans, c.markReplicas(ctx, found, plans, r.Questions)
 	}))
 	if err == nil {
 		err = r.confirm(plans)

@@ -82,7 +82,10 @@ func (c Planner) planAll(ctx context.Context, r RestoreAllRequest) ([]Plan, erro
 		plans = append(plans, c.planClaim(ctx, found, claimRequest{claim: claim, node: r.Node, rule: rule}, rule.Prefer))
 	}
 	plans[len(plans)-1].transfer.AddNote(app.noteOthers(claims))
-	return plans, c.arrange(ctx, found, plans, layout{named: r.Node, spares: r.covers})
+	if err := c.arrange(ctx, found, plans, layout{named: r.Node, spares: r.covers}); err != nil {
+		return plans, err
+	}
+	return plans, c.markReplicas(ctx, found, plans, r.Questions)
 }
 
 // startBatch submits the transfers of the plans, also after an interrupt. If one is refused, the others end
