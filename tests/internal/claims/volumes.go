@@ -37,6 +37,11 @@ var volumes = []Claim{
 		Files: []string{"scripts/restic", "scripts/old-restic", "scripts/own-apt", "pkg/node/payload/restic.go"},
 	},
 	{
+		Name:     "TestReplicatedDatabaseGoesBack",
+		Packages: []string{"pkg/volumes/replicas"},
+		Files:    []string{"pkg/volumes/planning/plan_replicas.go", "pkg/cli/volume_choice.go", "tests/stand-ins/postgres"},
+	},
+	{
 		Name: "TestStandbyCopy",
 		Packages: []string{
 			"pkg/volumes/standby", "pkg/volumes/standby/primary", "pkg/volumes/standby/replica",
