@@ -11,6 +11,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/backup/namespace"
 	"github.com/kelp-project/kelp/pkg/backup/objects"
+	"github.com/kelp-project/kelp/pkg/backup/versions"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -68,7 +69,7 @@ func restoreNamespace(c *cli.Context, cfg config.Config) error {
 	defer stop()
 	c.Context = ctx
 	err = restoreState(c, cfg, r)
-	if ctx.Err() != nil || errors.Is(err, errDeclined) {
+	if ctx.Err() != nil {
 		return hint.New("interrupted", "run the command again to continue")
 	}
 	return err
@@ -90,6 +91,14 @@ func restoreState(c *cli.Context, cfg config.Config, r namespace.Request) error 
 		return err
 	}
 	results, err := namespace.Restore(c.Context, last.State, r)
+	if refusal, found := errors.AsType[*versions.Error](err); found && asks(c) {
+		takeBack, declined := chooseData(c, refusal)
+		if declined != nil {
+			return declined
+		}
+		r = r.After(refusal, takeBack)
+		results, err = namespace.Restore(c.Context, last.State, r)
+	}
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,9 @@ func printRestoredCluster(w io.Writer, r restore.Record) error {
 	case len(r.Kept) > 0:
 		fmt.Fprintf(&b, "The old datastore is in %s.\n", strings.Join(r.Kept, " and "))
 	}
+	if line := r.Revoked.String(); line != "" {
+		fmt.Fprintln(&b, line)
+	}
 	b.WriteString(r.Report.String())
 	b.WriteString("Next: systemctl start kelp\n")
 	_, err := io.WriteString(w, printable.Text(b.String()))

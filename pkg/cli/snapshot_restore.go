@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/server"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/replicas"
 )
 
 func restoreCommand() *cli.Command {
@@ -73,7 +74,7 @@ Examples:
 			&cli.BoolFlag{Name: "drill", Usage: "Restore an isolated copy on a spare machine, with all pods and volumes", DisableDefaultText: true},
 			&cli.StringSliceFlag{Name: "drill-allow", Usage: "Let the pods of the drill reach this `CIDR` or address; can be repeated"},
 			&cli.BoolFlag{Name: "take-over", Usage: "On a new machine, replace the cluster even if one of its servers still responds", DisableDefaultText: true},
-			yesFlag()),
+			replicasFlag(), yesFlag()),
 		Before: resolveTokenFile,
 		Action: restoreSnapshot,
 	}
@@ -129,6 +130,7 @@ func restoreSnapshot(c *cli.Context) error {
 	}
 	if asks(c) {
 		opts.Choose = func(refusal *versions.Error) (bool, error) { return chooseData(c, refusal) }
+		opts.ConfirmReplicas = func(conflict replicas.Error) error { return confirm(c, conflict.Warning()) }
 	}
 	fetchTo := store.OwnerOf(cfg).Located()
 	dir := fetchTo.DirWith(opts.Source)
@@ -164,7 +166,7 @@ func restoreOptions(c *cli.Context) (restore.Options, error) {
 	opts := restore.Options{
 		Source: c.Args().First(), ConfigFile: configFile(c), Attended: true, Drill: c.Bool("drill"), TakeOver: c.Bool("take-over"),
 		KeepServers: c.Bool("keep-servers"), RemoveAgents: c.Bool("remove-agents"), RollBackVolumes: c.Bool("roll-back-volumes"),
-		KeepNewerData: c.Bool("keep-newer-data"),
+		KeepNewerData: c.Bool("keep-newer-data"), ReplaceReplicas: c.Bool(replicas.Flag),
 	}
 	var err error
 	if opts.Prefer, err = preference(c, copies.PreferBackup); err != nil {

@@ -83,11 +83,7 @@ func showObject(c *cli.Context, s *objects.Snapshot, query objects.Query) error 
 
 // withObjects opens the snapshot in the first argument.
 func withObjects(c *cli.Context, cfg config.Config, do func(*objects.Snapshot) error) error {
-	return withSnapshot(c, cfg, c.Args().First(), do)
-}
-
-// withSnapshot opens the snapshot with a name, a path or a URL.
-func withSnapshot(c *cli.Context, cfg config.Config, source string, do func(*objects.Snapshot) error) error {
+	source := c.Args().First()
 	configured, err := orRegisteredAddresses(validConfig(c)) // a drill may read the bucket
 	if err != nil {
 		return err

@@ -91,9 +91,11 @@ func TestLostKeysComeBack(t *testing.T) {
 		s.AwaitOutput(t, "cat "+scenario.DataDir+"/server/token", token)
 	}
 
-	t.Run("without a snapshot, kelp says what it needs", func(t *testing.T) {
+	const ownCopy = scenario.DataDir + "/server/deleted-objects/cluster-keys"
+
+	t.Run("without a copy, kelp says what it needs", func(t *testing.T) {
 		s.MustStopKelp(t)
-		s.MustShell(t, "rm -r "+scenario.TLSDir+" "+scenario.SnapshotsDir+"/* /etc/kelp/identity.json")
+		s.MustShell(t, "rm -r "+scenario.TLSDir+" "+scenario.SnapshotsDir+"/* /etc/kelp/identity.json; rm -rf "+ownCopy)
 		const missing = "are missing from " + scenario.DataDir + "/server/tls"
 		s.CheckError(t, missing, "certificate", "rotate")
 		s.MustShell(t, "systemctl start --no-block kelp")
@@ -102,6 +104,12 @@ func TestLostKeysComeBack(t *testing.T) {
 		s.MustShell(t, "cp /root/old.snapshot.zst "+scenario.SnapshotsDir)
 		s.AwaitLog(t, scenario.Ready, "write the server token from the time of a snapshot to "+scenario.DataDir+"/server/token")
 		s.MustShell(t, "systemctl stop kelp; test ! -e "+scenario.TLSDir+"; cp /root/old-token "+scenario.DataDir+"/server/token")
+		startsAsBefore(t)
+	})
+	t.Run("before the first snapshot", func(t *testing.T) {
+		s.AwaitOutputWithin(t, scenario.Ready, "ls "+ownCopy+" | wc -l", "1")
+		s.MustStopKelp(t)
+		s.MustShell(t, "rm -r "+scenario.TLSDir+" "+scenario.SnapshotsDir+"/*")
 		startsAsBefore(t)
 	})
 	t.Run("with etcd", func(t *testing.T) {

@@ -7,12 +7,10 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/store"
-	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/peer"
@@ -48,21 +46,17 @@ func (c Client) WithFile(ctx context.Context, name string, use func(file string)
 	if err != nil {
 		return errors.Join(append(failed, fmt.Errorf("find snapshot %s on other servers: %w", name, err))...)
 	}
-	downloads := filepath.Join(disk.TempDir(c.paths.Temp, "/var/tmp"), "kelp-snapshot-*")
-	_ = store.RemoveAbandoned(downloads, time.Now()) // they only take space
-	f, err := os.CreateTemp(filepath.Split(downloads))
-	if err != nil {
-		return fmt.Errorf("download snapshot: %w", err)
-	}
-	defer os.Remove(f.Name())
-	defer f.Close()
 	for _, s := range servers[1:] {
-		err := s.download(ctx, name, f.Name())
-		if err == nil {
-			err = c.check(f.Name())
-		}
-		if err == nil {
-			return use(f.Name())
+		isIntact := false
+		err := store.WithDownload(c.paths, func(f *os.File) error { return s.download(ctx, name, f) }, func(file string) error {
+			if err := c.check(file); err != nil {
+				return err
+			}
+			isIntact = true
+			return use(file)
+		})
+		if isIntact {
+			return err
 		}
 		if !lacksFile(err) {
 			failed = append(failed, fmt.Errorf("download snapshot %s from server %s: %w", name, s.name, err))
@@ -84,7 +78,7 @@ func (c Client) check(file string) error {
 	return err
 }
 
-func (s server) download(ctx context.Context, name, to string) error {
+func (s server) download(ctx context.Context, name string, to io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
 	defer cancel()
 	res, err := s.client.Open(ctx, http.MethodGet, Path+name, nil)
@@ -92,12 +86,8 @@ func (s server) download(ctx context.Context, name, to string) error {
 		return err
 	}
 	defer res.Body.Close()
-	f, err := os.OpenFile(to, os.O_WRONLY|os.O_TRUNC, 0)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, res.Body)
-	return errors.Join(err, f.Close())
+	_, err = io.Copy(to, res.Body)
+	return err
 }
 
 // Delete deletes a snapshot on all servers. It returns an error for each server that may still have it.

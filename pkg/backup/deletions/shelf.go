@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/containerd/log"
+
 	"github.com/kelp-project/kelp/pkg/backup"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
@@ -118,6 +120,10 @@ func (r *Recorder) prune(ctx context.Context) {
 			}
 			last = now
 			return r.shelf.removeLeftovers(now, keep)
+		}
+		// The first snapshot of the cluster can be hours away. Until then, nothing else could replace lost keys.
+		if err := r.shelf.keepKeys(r.Paths); err != nil {
+			log.G(ctx).WithError(err).Debug("failed to save a copy of the cluster's keys")
 		}
 		isFull, hasExpired := r.shelf.state(now, keep)
 		mayAskAgain := now.Sub(last) >= min(keep, time.Hour)

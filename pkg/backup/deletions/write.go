@@ -30,7 +30,7 @@ func (d dir) write(ctx context.Context, name string, content *selection, m snaps
 	if err != nil {
 		return 0, err
 	}
-	if err := d.keepKeys(paths, m.CAHash); err != nil {
+	if err := d.keepKeys(paths); err != nil {
 		return 0, err
 	}
 	partial := d.file(name) + partialSuffix
@@ -63,8 +63,12 @@ func (d dir) write(ctx context.Context, name string, content *selection, m snaps
 
 // keepKeys stores the cluster's keys once for all snapshots, where the keyring looks for them. Inside each file, they
 // would be larger than its objects, and cost ten times its CPU time. Only the token opens them, which is necessary
-// on another machine, and after the old CAs were distrusted.
-func (d dir) keepKeys(p config.Paths, caHash string) error {
+// on another machine, after the old CAs were distrusted, and if the server has lost its keys.
+func (d dir) keepKeys(p config.Paths) error {
+	caHash, err := pki.ClusterHash(p)
+	if err != nil {
+		return err
+	}
 	version, err := backup.KeysVersion(p)
 	if err != nil {
 		return err

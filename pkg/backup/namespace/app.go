@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes/scheme"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 	"k8s.io/pod-security-admission/admission"
 
@@ -51,10 +50,7 @@ func workloadOf(o objects.Object) (w workload, ok bool) {
 	if controller := metav1.GetControllerOf(o); controller != nil && slices.Contains(builtInControllers, controller.Kind) {
 		return w, false
 	}
-	typed, err := scheme.Scheme.ConvertToVersion(o.Unstructured, o.GroupVersionKind().GroupVersion())
-	if err != nil {
-		return w, false // The API server rejects it, too.
-	}
+	typed := o.Typed()
 	_, spec, err := admission.DefaultPodSpecExtractor{}.ExtractPodSpec(typed)
 	if err != nil || spec == nil {
 		return w, false

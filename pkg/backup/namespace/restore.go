@@ -114,7 +114,10 @@ func (r *run) plan(ctx context.Context) error {
 			return err
 		}
 	}
-	return r.checkVersions(ctx, later)
+	if err := r.checkVersions(ctx, later); err != nil {
+		return err
+	}
+	return r.confirmReplicas()
 }
 
 func (r *run) createNamespace(ctx context.Context) error {

@@ -13,9 +13,20 @@ import (
 
 // The flags that take the data back to the time of the snapshot: of missing volumes, and of all.
 const (
-	PreferBackupFlag = "--prefer backup"
-	RollBackFlag     = "--roll-back-volumes"
+	preferBackupFlag = "--prefer backup"
+	rollBackFlag     = "--roll-back-volumes"
 )
+
+// After returns the request with the answer of a person to a refusal.
+func (r Request) After(refusal *versions.Error, takeBack bool) Request {
+	if !takeBack {
+		r.KeepNewerData = true
+		return r
+	}
+	r.Prefer = copies.PreferBackup
+	r.RollBack = r.RollBack || refusal.BackFlag == rollBackFlag
+	return r
+}
 
 // laterStates returns the namespace as it is now and as later snapshots have it, the newest first. It ends when it has
 // seen a workload on each claim, because only the last images count.
@@ -59,19 +70,20 @@ func (r *run) checkVersions(ctx context.Context, later [][]objects.Object) error
 	if err != nil {
 		return err
 	}
-	refusal := &versions.Error{Downgrades: found, BackFlag: PreferBackupFlag}
+	refusal := &versions.Error{Downgrades: found, BackFlag: preferBackupFlag}
 	for _, d := range found {
 		for _, name := range d.Claims {
 			claim := r.claim(name)
-			switch {
-			case !backedUp[name]:
-				return &versions.Error{Downgrades: found}
-			case !claim.isRefilled(), r.Prefer == copies.PreferBackup:
-				refusal.BackFlag = RollBackFlag
+			if !backedUp[name] {
+				refusal.WithoutBackup = append(refusal.WithoutBackup, r.Namespace+"/"+name)
+			}
+			if !claim.isRefilled() {
+				refusal.BackFlag = rollBackFlag
 			}
 		}
 	}
-	if r.RollBack {
+	hasPreferred := refusal.BackFlag == preferBackupFlag && r.Prefer == copies.PreferBackup
+	if r.RollBack || hasPreferred { // the flag was not enough
 		refusal.BackFlag = ""
 	}
 	return refusal

@@ -9,7 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
+	"github.com/kelp-project/kelp/pkg/volumes/replicas"
 )
 
 // admitWaiting decides whether a claim that was created again, and has no volume yet, gets that of the snapshot. It keeps
@@ -42,7 +44,7 @@ func (r *run) nameVolume(ctx context.Context, claim *item) error {
 // planRollBack marks the claims that keep a volume, and whose data the backup in the snapshot is to replace.
 func (r *run) planRollBack(ctx context.Context) error {
 	if r.state.Set == "" {
-		return errors.New("the snapshot has no volumes, so " + RollBackFlag + " cannot take their data back")
+		return errors.New("the snapshot has no volumes, so " + rollBackFlag + " cannot take their data back")
 	}
 	backedUp, err := r.backedUp(ctx)
 	if err != nil {
@@ -66,14 +68,32 @@ func (r *run) planRollBack(ctx context.Context) error {
 	return nil
 }
 
-// rollBack replaces the data of the marked claims, which are bound by now. It replaces all or none.
-func (r *run) rollBack(ctx context.Context) error {
-	request := planning.RestoreAllRequest{Snapshot: r.state.Set, Questions: r.Questions}
+func (r *run) rolledBack() (names []string) {
 	for _, it := range r.items {
 		if it.rollsBack {
-			request.Claims = append(request.Claims, it.Namespace+"/"+it.Name)
+			names = append(names, it.Namespace+"/"+it.Name)
 		}
 	}
+	return names
+}
+
+// confirmReplicas asks before a rollback replaces the data of replicas. Only the snapshot may still know their owner.
+func (r *run) confirmReplicas() error {
+	if r.ReplaceReplicas || len(r.rolledBack()) == 0 {
+		return nil
+	}
+	err := replicas.Check(objects.AllTyped(r.state.Objects), r.rolledBack())
+	conflict, found := errors.AsType[replicas.Error](err)
+	if !found || r.Confirm == nil {
+		return err
+	}
+	r.ReplaceReplicas = true // one question is enough
+	return r.Confirm([]planning.Plan{{Replicas: conflict.Sets}})
+}
+
+// rollBack replaces the data of the marked claims, which are bound by now. It replaces all or none.
+func (r *run) rollBack(ctx context.Context) error {
+	request := planning.RestoreAllRequest{Claims: r.rolledBack(), Snapshot: r.state.Set, Questions: r.Questions}
 	if len(request.Claims) == 0 {
 		return nil
 	}

@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -192,11 +191,7 @@ func (r *run) savedWorkloads() (list []runtime.Object) {
 		if it.Namespace != r.Namespace || !it.is("pods", "deployments", "statefulsets", "cronjobs") {
 			continue
 		}
-		typed, err := scheme.Scheme.ConvertToVersion(it.Unstructured, it.GroupVersionKind().GroupVersion())
-		if err != nil {
-			continue // The API server rejects it, too.
-		}
-		list = append(list, typed)
+		list = append(list, it.Typed())
 	}
 	return list
 }

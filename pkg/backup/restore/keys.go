@@ -133,12 +133,9 @@ func keyCopies(ctx context.Context, cfg config.Config) (copies []keyCopy, err er
 	}
 	owner := store.OwnerOf(cfg).Located()
 	snapshots, err := owner.List()
+	copies = copiesNextTo(owner.Paths.DeletedObjects)
 	if err == nil {
-		files, _ := os.ReadDir(owner.Dir.Path(backup.KeysDir)) // only the directory of the cluster has it
-		for _, f := range files {
-			file := filepath.Join(owner.Dir.Path(backup.KeysDir), f.Name())
-			copies = append(copies, keyCopy{file, func() ([]byte, error) { return backup.ReadRegular(file, backup.MaxKeysFile) }})
-		}
+		copies = append(copies, copiesNextTo(string(owner.Dir))...)
 	}
 	if own := store.Dir(owner.Paths.Snapshots); !owner.Shares() && owner.Dir != own {
 		more, _ := own.List() // a user copies a snapshot there on the advice of keysHint
@@ -151,6 +148,16 @@ func keyCopies(ctx context.Context, cfg config.Config) (copies []keyCopy, err er
 		copies = append(copies, copyInSnapshot(last.File))
 	}
 	return copies, err
+}
+
+// copiesNextTo returns the copies that a directory has beside its snapshots.
+func copiesNextTo(dir string) (copies []keyCopy) {
+	files, _ := os.ReadDir(filepath.Join(dir, backup.KeysDir)) // not each directory has it
+	for _, f := range files {
+		file := filepath.Join(dir, backup.KeysDir, f.Name())
+		copies = append(copies, keyCopy{file, func() ([]byte, error) { return backup.ReadRegular(file, backup.MaxKeysFile) }})
+	}
+	return copies
 }
 
 // copyInSnapshot reads only the start of a snapshot, so the rest may be damaged.

@@ -31,8 +31,7 @@ type dataPlan struct {
 	missing func(*corev1.PersistentVolume) bool
 }
 
-// checkVersions returns a *versions.Error if older images would start on newer data, and nil otherwise.
-func (m *setup) checkVersions(h history) *versions.Error {
+func (m *setup) dataPlanOf(h history) dataPlan {
 	lost := lostNames(m.lost)
 	stored, _ := os.ReadDir(m.cfg.Paths().LocalStorage) // a new machine has no such directory
 	p := dataPlan{
@@ -49,9 +48,10 @@ func (m *setup) checkVersions(h history) *versions.Error {
 	if v := m.snapshot.Volumes; v != nil {
 		p.set = v.Name
 	}
-	return p.check()
+	return p
 }
 
+// check returns a *versions.Error if older images would start on newer data, and nil otherwise.
 func (p dataPlan) check() *versions.Error {
 	refusal := &versions.Error{BackFlag: rollBackFlag}
 	refusal.Downgrades = versions.Compare(p.saved.objects, objectsOf(p.later), func(c versions.Claim) bool {
@@ -156,7 +156,7 @@ func (m *setup) decide(h history) (Options, error) {
 	if opts.KeepNewerData {
 		return opts, nil
 	}
-	refusal := m.checkVersions(h)
+	refusal := m.dataPlanOf(h).check()
 	if refusal == nil {
 		return opts, nil
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/pki/format1"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/replicas"
 )
 
 // Target is the machine whose data a restore or a reset replaces.
@@ -85,6 +86,9 @@ type Options struct {
 	Confirm func() error
 	// Choose asks the user whether the data goes back with the images, or stays. If it is nil, the restore stops instead.
 	Choose func(*versions.Error) (takeBack bool, err error)
+	// ReplaceReplicas lets RollBackVolumes replace the data of replicas. Otherwise ConfirmReplicas must agree; it may be nil.
+	ReplaceReplicas bool
+	ConfirmReplicas func(replicas.Error) error
 	// Inputs checks the inputs of the next start. It may be nil.
 	Inputs Inputs
 
@@ -136,6 +140,9 @@ func Run(ctx context.Context, cfg config.Config, file string, opts Options) (Rec
 		return Record{}, err
 	}
 	m.report.RollBack = m.opts.RollBackVolumes
+	if err := m.confirmReplicas(h); err != nil {
+		return Record{}, err
+	}
 	if opts.Confirm != nil {
 		if err := opts.Confirm(); err != nil {
 			return Record{}, err
@@ -202,6 +209,7 @@ func (m *setup) build(ctx context.Context, revision int64, changes documentChang
 	if err != nil {
 		return 0, next, err
 	}
+	m.report.WayBack = live.Name
 	if err = m.apply(); err == nil {
 		revision, err = to.Datastore.Build(ctx, datastore.Content{Revision: max(revision, live.Revision), Keys: keys})
 	}

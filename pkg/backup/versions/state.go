@@ -9,7 +9,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 )
@@ -41,10 +40,7 @@ func statesOf(list []objects.Object) map[string]state {
 		if !Needs(o.Ref) || o.Err != nil {
 			continue
 		}
-		typed, err := scheme.Scheme.ConvertToVersion(o.Unstructured, o.GroupVersionKind().GroupVersion())
-		if err != nil {
-			continue
-		}
+		typed := o.Typed()
 		in, found := states[o.Namespace]
 		if !found {
 			in.sources = map[objects.Entry]source{}
