@@ -13,6 +13,11 @@ var defaultBackups = []Claim{
 		Files:    []string{"pkg/volumes/planning/rescue.go"},
 	},
 	{
+		Name:     "TestDeletedObjectsAreKept",
+		Packages: []string{"pkg/backup/deletions"},
+		Files:    []string{"pkg/cli/snapshot_deleted.go", "pkg/server/components_deletions.go"},
+	},
+	{
 		Name:     "TestBackupsLeaveRoomOnASmallDisk",
 		Packages: []string{"pkg/backup/save", "pkg/backup/store"},
 		Files:    []string{"pkg/internal/disk/space.go"},
