@@ -63,8 +63,10 @@ func TestDeletedObjectsAreKept(t *testing.T) {
 	// A Secret that is seconds old comes back with its namespace, after a rotation of its key and a crash.
 	s.MustShell(t, "kelp secrets-encrypt rotate")
 	s.MustShell(t, inShop+"create secret generic key --from-literal=word=swordfish; "+inShop+"exec bare -- sh -c 'echo precious >/data/file'")
-	pid := s.PID(t)
-	s.MustShell(t, "kelp kubectl delete namespace shop --wait=false; kill -9 "+pid)
+	s.MustShell(t, "kelp kubectl delete namespace shop --wait=false")
+	if err := s.Kill9(t.Context(), "kelp"); err != nil {
+		t.Fatal(err)
+	}
 	s.MustStartKelp(t)
 	s.AwaitOutputWithin(t, scenario.VolumesBack, "kelp kubectl get namespace shop --ignore-not-found", "")
 	check(list+" | wc -l", "2")
