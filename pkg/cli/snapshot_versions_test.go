@@ -15,7 +15,8 @@ func TestOnlyAnAnswerChoosesTheData(t *testing.T) {
 		typed, backFlag string
 		back, stops     bool
 	}{
-		{"b\n", "--back", true, false}, {"k\n", "--back", false, false}, {"\n", "--back", false, true}, {"y\n", "--back", false, true}, {"b\n", "", false, true},
+		{"b\n", "--back", true, false}, {"k\n", "--back", false, false}, {"\n", "--back", false, true},
+		{"y\n", "--back", false, true}, {"b\n", "", false, true},
 	} {
 		input, keyboard, err := os.Pipe()
 		if err != nil {

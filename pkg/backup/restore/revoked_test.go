@@ -46,7 +46,8 @@ func newLiveCluster(t *testing.T) liveCluster {
 	c.tokens = token.NewStore(c.cfg, c.documents)
 	namespace, err := encodeObject(&corev1.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{UID: "id"}})
 	c.must(err)
-	_, err = c.client.Txn(t.Context()).If(clientv3.Compare(clientv3.ModRevision(clusterKey), "=", 0)).Then(clientv3.OpPut(clusterKey, string(namespace))).Commit()
+	isNew := clientv3.Compare(clientv3.ModRevision(clusterKey), "=", 0)
+	_, err = c.client.Txn(t.Context()).If(isNew).Then(clientv3.OpPut(clusterKey, string(namespace))).Commit()
 	c.must(errors.Join(err, c.tokens.Publish(t.Context())))
 	c.join("worker")
 	return c
@@ -88,6 +89,9 @@ func (c liveCluster) restore(on config.Config, file string) Record {
 	c.t.Helper()
 	r, err := Run(c.t.Context(), on, file, Options{Source: file, ConfigFile: c.t.TempDir() + "/config.yaml", TakeOver: true})
 	c.must(err)
+	for _, old := range r.Kept { // the next restore can be in the same second
+		c.must(os.RemoveAll(old))
+	}
 	return r
 }
 

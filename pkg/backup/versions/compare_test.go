@@ -13,7 +13,8 @@ import (
 
 // pod returns the spec of a pod whose container writes to the claim data.
 func pod(image string) string {
-	return fmt.Sprintf(`{volumes: [{name: d, persistentVolumeClaim: {claimName: data}}], containers: [{name: c, image: %q, volumeMounts: [{name: d}]}]}`, image)
+	const volumes = `[{name: d, persistentVolumeClaim: {claimName: data}}]`
+	return fmt.Sprintf(`{volumes: %s, containers: [{name: c, image: %q, volumeMounts: [{name: d}]}]}`, volumes, image)
 }
 
 func claim(name, uid, volume string) string {
@@ -46,7 +47,8 @@ func parse(t *testing.T, texts []string) (list []objects.Object) {
 		if err := yaml.Unmarshal([]byte(text), u); err != nil {
 			t.Fatal(text, err)
 		}
-		list = append(list, objects.Object{Ref: objects.Ref{Resource: strings.ToLower(u.GetKind()) + "s", Namespace: "shop", Name: u.GetName()}, Unstructured: u})
+		ref := objects.Ref{Resource: strings.ToLower(u.GetKind()) + "s", Namespace: "shop", Name: u.GetName()}
+		list = append(list, objects.Object{Ref: ref, Unstructured: u})
 	}
 	return list
 }

@@ -14,7 +14,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 )
 
-var resources = []string{"persistentvolumeclaims", "pods", "deployments", "replicasets", "replicationcontrollers", "statefulsets", "daemonsets", "cronjobs", "jobs"}
+var resources = []string{
+	"persistentvolumeclaims", "pods", "deployments", "replicasets", "replicationcontrollers", "statefulsets", "daemonsets", "cronjobs", "jobs",
+}
 
 // Needs reports whether Compare reads an object.
 func Needs(r objects.Ref) bool { return r.Group == "" && slices.Contains(resources, r.Resource) }
