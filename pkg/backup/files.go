@@ -84,16 +84,22 @@ func (r *references) add(file string) {
 		if decoder.Decode(&document) != nil {
 			return
 		}
-		r.search(&document)
+		r.search(&document, filepath.Dir(file))
 	}
 }
 
-func (r *references) search(n *yaml.Node) {
+// search adds the files that a document in a directory names. In kubeconfigs and admission configurations, a
+// relative path starts there.
+func (r *references) search(n *yaml.Node, dir string) {
 	for i, child := range n.Content {
 		if n.Kind == yaml.MappingNode && i%2 == 1 && child.Kind == yaml.ScalarNode {
-			r.addIfInput(n.Content[i-1].Value, child.Value)
+			file := child.Value
+			if !filepath.IsAbs(file) {
+				file = filepath.Join(dir, file)
+			}
+			r.addIfInput(n.Content[i-1].Value, file)
 		}
-		r.search(child)
+		r.search(child, dir)
 	}
 }
 

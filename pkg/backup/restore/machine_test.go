@@ -47,8 +47,9 @@ func savedCluster(t *testing.T, etc string) (config.Config, *snapshotfile.Snapsh
 	writeFiles(t, map[string]string{
 		paths.LastConfig: fmt.Sprintf("node: {ips: [192.0.2.1], labels: [disk=ssd]}\ncontainerd: {registries: %[1]s/registries.yaml}\n"+
 			"args: {apiserver: [audit-policy-file=%[1]s/audit.yaml, audit-log-path=%[1]s/audit.log]}", etc),
-		etc + "/config.yaml": "# mine", etc + "/config.yaml.d/a.yaml": "# more", etc + "/audit.yaml": "kind: Policy", etc + "/audit.log": "{}",
+		etc + "/config.yaml": "# mine", etc + "/config.yaml.d/a.yaml": "# more", etc + "/audit.yaml": "path: next-to-it.yaml", etc + "/audit.log": "{}",
 		etc + "/registries.yaml": "configs: {example.com: {tls: {ca_file: " + etc + "/ca.crt}}}", etc + "/ca.crt": "a CA",
+		etc + "/next-to-it.yaml":           "",
 		paths.Manifests + "/apps/web.yaml": "kind: Web", paths.Manifests + "/both.yaml": "old", paths.Manifests + "/coredns.yaml": "packaged",
 		paths.Manifests + "/coredns.yaml.skip": "", paths.Manifests + "/.git/x.json": "hidden", paths.Charts + "/shop-1.0.0.tgz": "chart",
 	})
@@ -135,8 +136,8 @@ func TestNewMachineGetsSettingsAndFilesOfTheSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	for dir, want := range map[string]string{
-		etc: "audit.yaml ca.crt config.yaml registries.yaml", paths.Manifests: "apps/web.yaml both.yaml coredns.yaml.skip", paths.Charts: "shop-1.0.0.tgz",
-		filepath.Join(filesDir(paths), "one", backup.HostDir, etc): "audit.yaml ca.crt config.yaml config.yaml.d/a.yaml registries.yaml",
+		etc: "audit.yaml ca.crt config.yaml next-to-it.yaml registries.yaml", paths.Manifests: "apps/web.yaml both.yaml coredns.yaml.skip", paths.Charts: "shop-1.0.0.tgz",
+		filepath.Join(filesDir(paths), "one", backup.HostDir, etc): "audit.yaml ca.crt config.yaml config.yaml.d/a.yaml next-to-it.yaml registries.yaml",
 	} {
 		if got := filesBelow(t, dir); got != want {
 			t.Errorf("%s has %q, want %q", dir, got, want)
