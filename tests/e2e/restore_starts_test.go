@@ -66,7 +66,7 @@ func TestRestoreEndsWithAServerThatStarts(t *testing.T) {
 	})
 	t.Run("a new machine leaves out the invalid argument", func(t *testing.T) {
 		s.MustStopKelp(t)
-		s.MustShell(t, strings.Join([]string{"rm -r", scenario.DataDir, "/etc/kelp/identity.json", settings, mistakenSettings, auditPolicyInput, encryption}, " "))
+		s.MustShell(t, strings.Join([]string{"rm -r", scenario.DataDir + "/*", "/etc/kelp/identity.json", settings, mistakenSettings, auditPolicyInput, encryption}, " "))
 		s.CheckError(t, encryption, strings.Fields(restore)[1:]...)
 		s.MustShell(t, "test -e "+encryption+"; test ! -e "+auditPolicyInput)
 		s.MustWriteFile(t, encryption, noKeys)
@@ -99,7 +99,7 @@ func TestLostKeysComeBack(t *testing.T) {
 		s.MustShell(t, "systemctl start --no-block kelp")
 		s.AwaitDiagnosis(t, scenario.Ready, "problem", missing, "has no snapshot", "copy the cluster's newest snapshot to "+scenario.SnapshotsDir)
 		t.Log(s.MustShell(t, "kelp doctor || true"))
-		s.MustShell(t, "cp /root/old.snapshot.zst "+scenario.SnapshotsDir)
+		s.MustShell(t, "cp /root/old.snapshot.zst "+scenario.SnapshotsDir+"; systemctl start --no-block kelp")
 		s.AwaitLog(t, scenario.Ready, "write the server token from the time of a snapshot to "+scenario.DataDir+"/server/token")
 		s.MustShell(t, "systemctl stop kelp; test ! -e "+scenario.TLSDir+"; cp /root/old-token "+scenario.DataDir+"/server/token")
 		startsAsBefore(t)
