@@ -18,7 +18,8 @@ func TestRestoreEndsWithAServerThatStarts(t *testing.T) {
 	const (
 		settings   = scenario.ConfigFile + ".d/arguments.yaml"
 		encryption = "/etc/kelp/encryption.yaml"
-		noKeys     = "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources: [{resources: [secrets], providers: [{identity: {}}]}]\n"
+		noKeys     = "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\n" +
+			"resources: [{resources: [secrets], providers: [{identity: {}}]}]\n"
 	)
 	s := scenario.OwnServer(t, scenario.SpecNamed("starts"), withoutNode)
 	s.MustShell(t, "mkdir -p "+scenario.ConfigFile+".d")
@@ -66,7 +67,8 @@ func TestRestoreEndsWithAServerThatStarts(t *testing.T) {
 	})
 	t.Run("a new machine leaves out the invalid argument", func(t *testing.T) {
 		s.MustStopKelp(t)
-		s.MustShell(t, strings.Join([]string{"rm -r", scenario.DataDir + "/*", "/etc/kelp/identity.json", settings, mistakenSettings, auditPolicyInput, encryption}, " "))
+		lost := []string{scenario.DataDir + "/*", "/etc/kelp/identity.json", settings, mistakenSettings, auditPolicyInput, encryption}
+		s.MustShell(t, "rm -r "+strings.Join(lost, " "))
 		s.CheckError(t, encryption, strings.Fields(restore)[1:]...)
 		s.MustShell(t, "test -e "+encryption+"; test ! -e "+auditPolicyInput)
 		s.MustWriteFile(t, encryption, noKeys)
