@@ -97,7 +97,7 @@ func requestProgress(ctx context.Context, client *clientv3.Client) {
 // checkWatch returns an error if the watch has ended. After a compaction, the next one starts with the oldest revision.
 func (t *tracker) checkWatch(ctx context.Context, res clientv3.WatchResponse, isOpen bool) error {
 	if res.CompactRevision > t.seen {
-		log.G(ctx).WithFields(log.Fields{"from": t.seen, "to": res.CompactRevision}).Info("skipped compacted revisions in search of deleted objects")
+		log.G(ctx).WithField("revision", res.CompactRevision).Info("skipped compacted revisions in search of deleted objects")
 		t.seen = res.CompactRevision
 	}
 	if err := res.Err(); err != nil {

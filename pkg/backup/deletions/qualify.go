@@ -19,7 +19,7 @@ func (h *history) qualifies(ctx context.Context, namespace string, b *burst) (bo
 		qualifies, err = h.check(ctx, namespace, b)
 	}
 	if isCompacted(err) || b.base() != first {
-		log.G(ctx).WithField("namespace", namespace).Warn("failed to save all deleted objects, because the datastore has compacted their revision")
+		log.G(ctx).WithField("name", namespace).Warn("failed to save all deleted objects, because the datastore has compacted their revision")
 	}
 	if isCompacted(err) {
 		b.isDecided = true

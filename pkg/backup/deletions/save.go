@@ -117,7 +117,7 @@ func (t *tracker) saveWaiting(ctx context.Context, namespace string, a *activity
 		}
 		bursts[len(bursts)-1].entry = e
 		a.rate = a.rate.after(now, e.Size)
-		log.G(ctx).WithFields(log.Fields{"namespace": namespace, "snapshot": e.Name}).Info("saved objects from before their deletion")
+		log.G(ctx).WithField("name", e.Name).Info("saved objects from before their deletion")
 	}
 	return nil
 }
