@@ -6,7 +6,7 @@ var backups = []Claim{
 		Name: "TestSnapshots",
 		Packages: []string{
 			"pkg/backup", "pkg/backup/save", "pkg/backup/store", "pkg/backup/restore", "pkg/datastore/snapshotfile",
-			"pkg/internal/records",
+			"pkg/internal/records", "pkg/backup/versions",
 		},
 		Files: []string{"manifests/snapshots-crd.yaml"},
 	},
