@@ -34,8 +34,8 @@ Examples:
 connections. Its Node and pods are deleted, and another machine can use its name. To join again, the
 machine needs a token.
 
-A server has all keys and Secrets of the cluster. If others can get its disk, block its access to the
-network, run these commands in this order, and then change all Secrets:
+A server has all keys and Secrets of the cluster. If others can get its disk, block its access to
+the network, run these commands in this order, and then change all Secrets:
   kelp token rotate --role=server
   kelp token rotate --role=agent
   kelp certificate rotate-ca

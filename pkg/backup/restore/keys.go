@@ -53,7 +53,7 @@ func RecoverKeys(ctx context.Context, cfg config.Config) error {
 	if err != nil {
 		return hint.Wrap(fmt.Errorf("%w; kelp creates no new keys, and cannot get them back: %v", missing, err), keysHint(paths, err))
 	}
-	log.G(ctx).WithField("path", paths.TLS).WithField("source", place).Warn("restored missing CAs and keys, the datastore is unchanged")
+	log.G(ctx).WithField("path", paths.TLS).WithField("name", place).Warn("restored missing CAs and keys, the datastore is unchanged")
 	return nil
 }
 

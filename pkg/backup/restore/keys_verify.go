@@ -78,9 +78,10 @@ type stateReader func(ctx context.Context, scratch config.Paths, documents *stat
 // datastore in a scratch directory, where etcd gets certificates that nothing else trusts.
 func readWithoutKeys(ctx context.Context, cfg config.Config, read stateReader) error {
 	paths := cfg.Paths()
+	dir := filepath.Join(filepath.Dir(paths.TLS), "probe")
 	scratch := cfg
-	scratch.DataDir = filepath.Join(filepath.Dir(paths.TLS), "probe")
-	scratch.Kubeconfig.Path = filepath.Join(scratch.DataDir, "kubeconfig.yaml")
+	scratch.DataDir = dir
+	scratch.Kubeconfig.Path = filepath.Join(dir, "kubeconfig.yaml")
 	if err := os.RemoveAll(scratch.DataDir); err != nil {
 		return fmt.Errorf("remove scratch directory: %w", err)
 	}
