@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/backup/versions"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
@@ -88,7 +87,7 @@ func (r *run) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	mayStop := r.RollBack || len(versions.Compare(r.state.Objects, later, nil)) > 0
+	mayStop := r.RollBack || len(r.downgrades(later, nil)) > 0
 	exists, err := r.awaitNamespace(ctx)
 	if err != nil {
 		return err

@@ -56,10 +56,22 @@ func (r *run) laterStates(ctx context.Context) ([][]objects.Object, error) {
 	return later, ctx.Err()
 }
 
+// downgrades compares the restored workloads with later states. They start on the claim that has their claim's name now.
+func (r *run) downgrades(later [][]objects.Object, staysNewer func(versions.Claim) bool) []versions.Downgrade {
+	if len(later) == 0 {
+		return nil
+	}
+	kept := slices.DeleteFunc(slices.Clone(later[0]), func(live objects.Object) bool {
+		hasVolume := live.Resource == claims && field[string](live.Object, "spec", "volumeName") != ""
+		return !hasVolume || live.GetDeletionTimestamp() != nil || r.byRef[live.Ref] == nil
+	})
+	return versions.Compare(withMissing(kept, r.state.Objects), later, staysNewer)
+}
+
 // checkVersions returns a *versions.Error if the plan creates a workload with older images than those that have written
 // to the data which it gets.
 func (r *run) checkVersions(ctx context.Context, later [][]objects.Object) error {
-	found := versions.Compare(r.state.Objects, later, func(c versions.Claim) bool { return r.staysNewer(r.claim(c.Name)) })
+	found := r.downgrades(later, func(c versions.Claim) bool { return r.staysNewer(r.claim(c.Name)) })
 	found = slices.DeleteFunc(found, func(d versions.Downgrade) bool {
 		return !slices.ContainsFunc(r.items, func(it *item) bool { return it.outcome == "" && it.Entry() == d.Workload })
 	})

@@ -123,7 +123,7 @@ func (p StartPlan) Restore(ctx context.Context, cfg config.Config, opts Options)
 		}
 	}
 	r, err := Run(ctx, cfg, file, opts)
-	if text := strings.TrimSpace(r.Report.String()); text != "" {
+	if text := strings.TrimSpace(r.Report.String() + r.Revoked.String()); text != "" {
 		log.G(ctx).WithField("output", text).Info("report of the restore")
 	}
 	return err == nil, err

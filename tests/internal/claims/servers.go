@@ -43,7 +43,7 @@ var servers = []Claim{
 	{Name: "TestCertificateList", Packages: []string{"pkg/pki"}},
 	{Name: "TestCertificateRotate", Packages: []string{"pkg/pki"}},
 	{Name: "TestKubeconfigForOtherMachines", Packages: []string{"pkg/pki"}},
-	{Name: "TestSecretsAreEncrypted", Packages: []string{"pkg/controlplane/secretsencryption", "pkg/cluster/rotation"}},
+	{Name: "TestSecretsAreEncrypted", Packages: []string{"pkg/controlplane/secretsencryption", "pkg/cluster/rotation", "pkg/backup/restore"}},
 	{
 		Name: "TestAccessIsTakenBack", Packages: []string{"pkg/cluster/users", "pkg/controlplane/baseline"},
 		Files: []string{"pkg/controlplane/listener/revocation.go", "pkg/node/kubelet/clients.go"},
