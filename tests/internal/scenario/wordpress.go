@@ -59,10 +59,11 @@ func (s *Server) InstallWordPress(t *testing.T) WordPress {
 	if !w.roots.AppendCertsFromPEM([]byte(ca)) {
 		t.Fatalf("the CA of the gateway is %q", ca)
 	}
-	w.cookies, err = cookiejar.New(nil)
+	cookies, err := cookiejar.New(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+	w.cookies = cookies
 	hosts.Eventually(t, Ready, "WordPress accepts the login", w.logIn)
 	return w
 }
