@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -66,15 +67,24 @@ func closingLines(r namespace.Request, last namespace.Last, results []namespace.
 	at := func(s namespace.Source) string { return s.Created.UTC().Format(time.RFC3339) }
 	lines := []string{fmt.Sprintf("The objects are as they were at %s, from snapshot %s.", at(last.Source), last.Name)}
 	for _, s := range last.Added {
-		lines = append(lines, fmt.Sprintf("Objects that were deleted at %s are from snapshot %s.", at(s), s.Name))
+		lines = append(lines, fmt.Sprintf("Some objects that belong to them were deleted earlier, and are from snapshot %s.", s.Name))
 	}
 	for _, d := range last.Left[:min(len(last.Left), maxLeft)] {
 		var names []string
 		for _, e := range d.Objects {
 			names = append(names, e.String())
 		}
-		lines = append(lines, fmt.Sprintf("An earlier deletion at %s was not undone (%s). To undo it: kelp snapshot restore %s --namespace %s",
+		lines = append(lines, fmt.Sprintf("An earlier deletion at %s was not undone (%s). To get these objects, delete their successors, if any, and run: "+
+			"kelp snapshot restore %s --namespace %s",
 			at(d.Source), printable.Shorten(strings.Join(names, ", "), 120), d.Name, r.Namespace))
+	}
+	// The deletion of a conflicting object is a newer loss, so the next restore needs the name.
+	for _, result := range results {
+		advice := fmt.Sprintf("To replace an object with a conflict, delete it, and run: kelp snapshot restore %s --namespace %s",
+			last.SnapshotOf(result.Entry), r.Namespace)
+		if result.Outcome == namespace.Conflict && !slices.Contains(lines, advice) {
+			lines = append(lines, advice)
+		}
 	}
 	return lines
 }

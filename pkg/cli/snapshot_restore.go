@@ -29,9 +29,9 @@ func restoreCommand() *cli.Command {
 	return &cli.Command{
 		Name: "restore", Usage: "Restore the cluster or one namespace from a snapshot", ArgsUsage: "[NAME|FILE|s3://BUCKET/FOLDER[/NAME]]",
 		Description: `With --namespace, creates the missing objects and volumes of that namespace in the running cluster.
-Without a snapshot, it undoes the last deletion. Each volume gets its newest copy. Objects that
-exist are kept, and listed as conflicts if they differ. It is safe to repeat, and exits with status 1
-if an object or a volume failed.
+Without a name, it takes the last snapshot before a loss. Volumes get their newest copy. Objects
+that exist are kept, and listed as conflicts if they differ. It is safe to repeat, and exits with
+status 1 if an object or a volume failed.
 
 Otherwise kelp must be stopped. The restore replaces the datastore, and keeps a backup and a
 snapshot of the old one. Start kelp afterwards.

@@ -57,6 +57,7 @@ for version in 1 2; do kelp image import --name localhost/app:$version /root/app
 
 	_ = t.Run("a long grace period delays nothing", s.deleteNamespace) &&
 		t.Run("a waiting claim gets its data with its key", s.installAgain) &&
+		t.Run("a claim in use fails at once", s.deleteClaimInUse) &&
 		t.Run("an old image gets only old data", s.goBack)
 }
 
@@ -93,6 +94,13 @@ func (s vaultTest) installAgain(t *testing.T) {
 	expectIn(t, s.MustShell(t, "! "+restoreVault+" 2>&1"), "it keeps waiting", "delete secret key")
 	s.AwaitOutput(t, inVault+"get pvc data -o jsonpath={.status.phase}", "Pending")
 	s.MustShell(t, inVault+"delete secret key; "+restoreVault)
+	s.await(t, "wednesday", "localhost/app:2")
+}
+
+func (s vaultTest) deleteClaimInUse(t *testing.T) {
+	s.MustShell(t, inVault+"delete pvc data --wait=false")
+	expectIn(t, s.MustShell(t, "! "+restoreVault+" 2>&1"), "its data is intact", "delete pod app-")
+	s.MustShell(t, inVault+"delete pods --all; "+restoreVault)
 	s.await(t, "wednesday", "localhost/app:2")
 }
 

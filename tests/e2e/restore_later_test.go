@@ -41,7 +41,7 @@ func checkRestoreKnowsLaterTimes(t *testing.T, s *scenario.Server) {
 	rotated := s.ServerToken(t)
 	s.MustStopKelp(t)
 
-	const downgrade = "default/versioned (Deployment): localhost/app:1 on claim versioned, last written by localhost/app:2"
+	const downgrade = "default/versioned (Deployment): localhost/app:1 on claim versioned, later used by localhost/app:2"
 	const files = "ls " + scenario.SnapshotsDir + "; cat " + scenario.DataDir + "/server/db/*/state.db | sha256sum"
 	before := s.MustShell(t, files)
 	s.CheckError(t, downgrade, "snapshot", "restore", "--yes", "--prefer=newest", file)

@@ -1,6 +1,7 @@
 package namespace
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -72,7 +73,7 @@ func (w workload) references() (list []objects.Ref) {
 	}
 	podutil.VisitPodSecretNames(&corev1.Pod{Spec: w.spec}, in("secrets"))
 	podutil.VisitPodConfigmapNames(&corev1.Pod{Spec: w.spec}, in("configmaps"))
-	in("serviceaccounts")(w.spec.ServiceAccountName)
+	in("serviceaccounts")(cmp.Or(w.spec.ServiceAccountName, "default"))
 	for _, v := range w.spec.Volumes {
 		if v.PersistentVolumeClaim != nil {
 			in(claims)(v.PersistentVolumeClaim.ClaimName)
@@ -97,6 +98,12 @@ func (a app) usersOf(claim string) []workload {
 
 func (a app) claimsOf(w workload) []*item {
 	return slices.DeleteFunc(slices.Clone(a.claims), func(claim *item) bool { return !w.uses(claim.Name) })
+}
+
+// isTool reports whether an object is a pod without a controller and without a claim, such as a shell for debugging.
+func (a app) isTool(ref objects.Ref) bool {
+	i := slices.IndexFunc(a.workloads, func(w workload) bool { return w.Ref == ref })
+	return i >= 0 && ref.Resource == "pods" && metav1.GetControllerOf(a.workloads[i]) == nil && len(a.claimsOf(a.workloads[i])) == 0
 }
 
 // secretsOf returns the Secrets of the workloads that use a claim. Its data can be useless without them.

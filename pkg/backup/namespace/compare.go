@@ -82,8 +82,6 @@ func (x index) decideMissing(it *item, s surroundings) {
 		it.end(Conflict, "Helm release %s was installed or changed since, and keeps its history", labels["name"])
 	case it.phase() == phaseRevisions && x.hasLiveController(it):
 		it.end(Skipped, "its controller exists, and keeps its history")
-	case it.is("jobs") && !it.isFinishedJob():
-		it.note("it had not finished, and starts again")
 	case it.is("services"):
 		it.omit = map[any]bool{}
 		for _, value := range allocations(field[map[string]any](it.desired().Object, "spec")) {

@@ -36,7 +36,14 @@ type State struct {
 	Objects []objects.Object
 	// Set is the name of the backups of volumes that belong to the snapshot, or "".
 	Set string
+	// IsGuessed is set if kelp has chosen the state, and no person.
+	IsGuessed bool
+
+	origins map[objects.Entry]string // the snapshots of the objects that come from earlier ones
 }
+
+// SnapshotOf returns the name of the snapshot from which an object comes.
+func (s State) SnapshotOf(e objects.Entry) string { return cmp.Or(s.origins[e], s.Name) }
 
 // ReadState returns what a snapshot has of a namespace.
 func ReadState(ctx context.Context, s *objects.Snapshot, namespace string) (State, error) {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// oneLoss is the longest pause between deletions that count as one loss, whatever they have deleted.
+	// oneLoss is how long before a loss the deletion of a Secret, a ConfigMap or a claim counts as a part of it.
 	oneLoss = 15 * time.Minute
 	// maxEarlier limits the snapshots of earlier deletions that a restore reads. A test pipeline leaves thousands.
 	maxEarlier = 50
@@ -28,15 +28,15 @@ type Last struct {
 	Left []Deletion
 }
 
-// Deletion is the objects that only an earlier snapshot has.
+// Deletion is the objects that only an earlier snapshot has, and the Secrets that it has with other content.
 type Deletion struct {
 	Source
 	Objects []objects.Entry
 }
 
-// Last returns the newest state in which the namespace had an object that has been deleted since. Exists reports whether
-// the cluster has an object with that UID. A restored object has another UID, so a repeated restore takes the same state,
-// and does not work its way back through earlier deletions.
+// Last returns the newest state in which the namespace had an object that has been deleted since. A deleted RoleBinding is no
+// loss. Exists reports whether the cluster has an object with that UID. A restored object has another UID, so a repeated
+// restore takes the same state, and does not work its way back through earlier deletions.
 func (h *History) Last(ctx context.Context, exists func(objects.Object) bool) (Last, error) {
 	var newest, beforeLoss *State
 	h.each(ctx, func(Source) bool { return true }, func(s State) bool {
@@ -46,7 +46,7 @@ func (h *History) Last(ctx context.Context, exists func(objects.Object) bool) (L
 		if newest == nil {
 			newest = &s
 		}
-		if slices.ContainsFunc(h.declared(s), func(o objects.Object) bool { return !exists(o) }) {
+		if slices.ContainsFunc(h.declared(s), func(o objects.Object) bool { return o.Resource != roleBindings && !exists(o) }) {
 			beforeLoss = &s
 		}
 		return beforeLoss == nil
@@ -57,6 +57,7 @@ func (h *History) Last(ctx context.Context, exists func(objects.Object) bool) (L
 	case beforeLoss != nil:
 		return h.withEarlier(ctx, *beforeLoss, exists), ctx.Err()
 	case newest != nil:
+		newest.IsGuessed = true
 		return Last{State: *newest}, nil
 	}
 	advice := "check the name; to use a snapshot in a bucket or a file, name it; " +
@@ -87,52 +88,63 @@ func (h *History) declared(s State) (list []objects.Object) {
 	return list
 }
 
-// withEarlier adds the earlier deletions that belong to the same loss. Others were probably intended, and are only named.
+// withEarlier adds what belongs to the same loss from earlier deletions. The rest was probably intended, and is only named.
 func (h *History) withEarlier(ctx context.Context, s State, exists func(objects.Object) bool) Last {
-	last, began, count := Last{State: s}, s.Created, 0
+	last, count := Last{State: s}, 0
+	last.IsGuessed, last.origins = true, map[objects.Entry]string{}
+	root := objects.Ref{Resource: namespaces, Name: h.namespace}
 	isEarlier := func(from Source) bool { return from.precedesDeletion() && compareAges(s.Source, from) < 0 }
 	h.each(ctx, isEarlier, func(earlier State) bool {
 		count++
 		l := loss{now: appOf(h.namespace, last.Objects), before: appOf(h.namespace, earlier.Objects), exists: exists}
 		l.compare(h.declared(earlier))
-		formerData := l.formerData()
-		follows := began.Sub(earlier.Ended) < oneLoss && !l.wasMended()
-		switch {
-		case len(l.deleted) > 0 && (follows || l.isNeeded()):
-			last.Objects, began = withMissing(last.Objects, earlier.Objects), earlier.Created
-			last.Added = append(last.Added, earlier.Source)
-		case len(formerData) > 0:
-			last.Added = append(last.Added, earlier.Source)
-		case len(l.deleted) > 0:
-			last.Left = append(last.Left, Deletion{earlier.Source, entriesOf(l.deleted)})
+		var added []objects.Object
+		// An earlier namespace with this name can have had other owners.
+		if h.isIn(earlier) && l.before.byRef[root].GetUID() == l.now.byRef[root].GetUID() {
+			added = l.belonging(s.Created.Sub(earlier.Ended) < oneLoss)
 		}
+		if len(added) > 0 {
+			last.Objects = withMissing(last.Objects, l.withDependents(added, earlier.Objects))
+		}
+		formerData := l.formerData()
 		last.Objects = withMissing(formerData, last.Objects)
+		last.record(earlier.Source, slices.Concat(added, formerData), slices.Concat(l.deleted, l.rekeyed))
 		return count < maxEarlier
 	})
 	return last
 }
 
-// withMissing returns a list with those of the others that it lacks by name. An object that was being deleted is lacking,
-// and one whose controller is in the list has been replaced by that controller.
+// record notes which objects the state has taken from an earlier snapshot, and which others it could have taken.
+func (last *Last) record(from Source, taken, possible []objects.Object) {
+	if len(taken) > 0 {
+		last.Added = append(last.Added, from)
+	}
+	for _, o := range taken {
+		last.origins[o.Entry()] = from.Name
+	}
+	left := Deletion{Source: from}
+	for _, o := range possible {
+		isNamed := slices.ContainsFunc(last.Left, func(d Deletion) bool { return slices.Contains(d.Objects, o.Entry()) })
+		if last.origins[o.Entry()] != from.Name && !isNamed {
+			left.Objects = append(left.Objects, o.Entry())
+		}
+	}
+	if len(left.Objects) > 0 {
+		last.Left = append(last.Left, left)
+	}
+}
+
+// withMissing returns a list with those of the others that it lacks by name. An object that was being deleted is lacking.
 func withMissing(list, others []objects.Object) []objects.Object {
-	x, other := indexOf(list), indexOf(others)
+	other := indexOf(others)
 	list = slices.DeleteFunc(slices.Clone(list), func(o objects.Object) bool {
 		return o.GetDeletionTimestamp() != nil && other.byUID[o.GetUID()] != nil
 	})
-	has := indexOf(list)
+	has := indexOf(list).byRef
 	for _, o := range others {
-		controller := metav1.GetControllerOf(o)
-		isRevision := other.byRef[o.Ref].phase() == phaseRevisions && controller != nil && x.byUID[controller.UID] != nil
-		if has.byRef[o.Ref] == nil && !isRevision {
-			list = append(list, o)
+		if has[o.Ref] == nil {
+			list, has[o.Ref] = append(list, o), other.byRef[o.Ref]
 		}
 	}
 	return list
-}
-
-func entriesOf(list []objects.Object) (entries []objects.Entry) {
-	for _, o := range list {
-		entries = append(entries, o.Entry())
-	}
-	return entries
 }

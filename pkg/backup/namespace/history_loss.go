@@ -1,7 +1,10 @@
 package namespace
 
 import (
+	"maps"
 	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 )
@@ -12,16 +15,23 @@ type loss struct {
 	exists      func(objects.Object) bool // in the running cluster
 
 	deleted   []objects.Object // of before, whose names are not in now
-	recreated bool             // another object of before was deleted, and created again
+	rekeyed   []objects.Object // the Secrets of before that were created again with other content
+	recreated bool             // any object of before was created again
 }
 
 func (l *loss) compare(declared []objects.Object) {
 	for _, o := range declared {
-		switch now := l.now.byRef[o.Ref]; {
-		case now == nil:
+		now := l.now.byRef[o.Ref]
+		if now == nil {
 			l.deleted = append(l.deleted, o)
-		case now.GetUID() != o.GetUID():
-			l.recreated = true
+			continue
+		}
+		if now.GetUID() == o.GetUID() {
+			continue
+		}
+		l.recreated = true
+		if now.is("secrets") && !maps.Equal(field[map[string]any](now.saved(), "data"), field[map[string]any](o.Object, "data")) {
+			l.rekeyed = append(l.rekeyed, o)
 		}
 	}
 }
@@ -30,33 +40,27 @@ func (l *loss) hasDeleted(ref objects.Ref) bool {
 	return slices.ContainsFunc(l.deleted, func(o objects.Object) bool { return o.Ref == ref })
 }
 
-// wasMended reports whether somebody has dealt with the deletion: objects were created again, or a deleted workload has
-// a successor with another name on its claim.
-func (l *loss) wasMended() bool {
-	for _, gone := range l.before.workloads {
-		if !l.hasDeleted(gone.Ref) {
-			continue
-		}
-		for _, claim := range l.before.claimsOf(gone) {
-			for _, w := range l.now.usersOf(claim.Name) {
-				if w.GetCreationTimestamp().After(gone.GetCreationTimestamp().Time) {
-					return true
-				}
-			}
-		}
+// belonging returns the deleted objects that belong to the restore. Follows is set if the last loss began soon after
+// their deletion. That alone starts nothing, and opens nothing.
+func (l *loss) belonging(follows bool) []objects.Object {
+	if l.leavesNoWorkload() {
+		return slices.DeleteFunc(slices.Clone(l.deleted), func(o objects.Object) bool { return l.before.isTool(o.Ref) })
 	}
-	return l.recreated
+	tookApplication := slices.ContainsFunc(l.before.workloads, func(w workload) bool { return l.hasDeleted(w.Ref) && !l.before.isTool(w.Ref) })
+	takesPassive := follows && !l.recreated && !tookApplication
+	return slices.DeleteFunc(slices.Clone(l.deleted), func(o objects.Object) bool {
+		isNamed := slices.ContainsFunc(l.now.workloads, func(w workload) bool { return slices.Contains(w.references(), o.Ref) })
+		isPassive := l.before.byRef[o.Ref].is("secrets", "configmaps", claims)
+		isOfSameLoss := isPassive && takesPassive
+		return !isNamed && !isOfSameLoss
+	})
 }
 
-// isNeeded reports whether the applications could not run without the deleted objects: a workload refers to one, or the
-// restore would bring back data or settings without any workload.
-func (l *loss) isNeeded() bool {
-	for _, w := range l.now.workloads {
-		if slices.ContainsFunc(w.references(), l.hasDeleted) {
-			return true
-		}
-	}
-	if slices.ContainsFunc(l.now.workloads, func(w workload) bool { return !l.exists(w.Object) }) {
+// leavesNoWorkload reports whether the restore would bring back data or settings without the deleted workload that has
+// used them, and without any other.
+func (l *loss) leavesNoWorkload() bool {
+	remaining := slices.DeleteFunc(slices.Clone(l.now.workloads), func(w workload) bool { return l.now.isTool(w.Ref) })
+	if slices.ContainsFunc(remaining, func(w workload) bool { return !l.exists(w.Object) }) {
 		return false
 	}
 	isOrphan := func(claim *item) bool {
@@ -64,13 +68,30 @@ func (l *loss) isNeeded() bool {
 		return now != nil && !l.exists(now.Object) && len(l.now.usersOf(claim.Name)) == 0
 	}
 	for _, w := range l.before.workloads {
-		isLastOfAll := len(l.now.workloads) == 0
-		servesOrphan := slices.ContainsFunc(l.before.claimsOf(w), isOrphan)
-		if l.hasDeleted(w.Ref) && (isLastOfAll || servesOrphan) {
+		isMissed := len(remaining) == 0 || slices.ContainsFunc(l.before.claimsOf(w), isOrphan)
+		if isMissed && l.hasDeleted(w.Ref) && !l.before.isTool(w.Ref) {
 			return true
 		}
 	}
 	return false
+}
+
+// withDependents returns objects of before with those that they control, and with the cluster-wide objects from which
+// the restore selects. If a workload is among them, it adds the history of Helm. All is the content of before.
+func (l *loss) withDependents(list, all []objects.Object) []objects.Object {
+	taken := indexOf(list)
+	hasWorkload := slices.ContainsFunc(l.before.workloads, func(w workload) bool { return taken.byRef[w.Ref] != nil })
+	for _, o := range all {
+		it, controller := l.before.byRef[o.Ref], metav1.GetControllerOf(o)
+		isControlled := controller != nil && taken.byUID[controller.UID] != nil
+		isRevision := it.is("secrets") && it.GetLabels()["owner"] == "helm"
+		isOutside := o.Namespace == ""
+		followsWorkload := hasWorkload && isRevision
+		if isOutside || isControlled || followsWorkload {
+			list = append(list, o)
+		}
+	}
+	return list
 }
 
 // formerData returns the claims that were bound before, and whose successors have only waited, with their volumes and

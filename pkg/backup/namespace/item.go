@@ -55,6 +55,10 @@ type item struct {
 	waits bool
 	// rollsBack is set for a claim whose current data is replaced.
 	rollsBack bool
+	// isHeld is set for a deleted claim that running pods still use.
+	isHeld bool
+	// isSuspended is set for a Job that must not run by itself.
+	isSuspended bool
 	// outlasts is set for a claim that gets data from after the snapshot.
 	outlasts bool
 

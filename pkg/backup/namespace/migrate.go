@@ -20,6 +20,11 @@ func Migrate(ctx context.Context, all []objects.Object, request Request) ([]Resu
 	if err := r.observe(ctx, true); err != nil {
 		return nil, err
 	}
+	for _, it := range r.items {
+		if it.outcome == "" && it.is("jobs") && !it.isFinishedJob() {
+			it.note("it had not finished, and starts again")
+		}
+	}
 	if !r.DryRun {
 		r.Progress.Step("creating objects")
 		r.createAll(ctx, r.items)

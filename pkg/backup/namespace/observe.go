@@ -29,6 +29,8 @@ func (r *run) observe(ctx context.Context, namespaceExists bool) error {
 			live, err := r.api(it).Get(ctx, it.Name, metav1.GetOptions{})
 			if err == nil && live.GetDeletionTimestamp() == nil {
 				r.found(it, live)
+			} else if err == nil && it.is(claims) {
+				r.failIfHeld(ctx, it)
 			} else if err != nil && !apierrors.IsNotFound(err) && !it.isCustom() {
 				return fmt.Errorf("read %s: %w", it.Entry(), err)
 			}

@@ -71,8 +71,8 @@ func (it *item) desired() *unstructured.Unstructured {
 		o.Object["globalDefault"] = field[bool](it.saved(), "globalDefault")
 	case it.is("pods"):
 		it.keepChosen(spec, "nodeName")
-	case it.isFinishedJob():
-		spec["suspend"] = true // until it has its status
+	case it.isFinishedJob(), it.isSuspended:
+		spec["suspend"] = true // a finished one until it has its status
 	case it.volume != nil && it.volume.action == startEmpty:
 		remove(spec, "volumeName")
 	case it.volume != nil:

@@ -102,6 +102,7 @@ func (r *run) plan(ctx context.Context) error {
 		return err
 	}
 	r.isPlanned = true
+	r.withhold(exists)
 	if err := r.guardRoles(ctx); err != nil {
 		return err
 	}
@@ -135,11 +136,12 @@ func (r *run) perform(ctx context.Context) error {
 	if err := r.createNamespace(ctx); err != nil {
 		return err
 	}
-	if r.RollBack {
+	if slices.ContainsFunc(r.items, func(it *item) bool { return it.rollsBack && it.uid == "" }) {
 		r.createAll(ctx, slices.DeleteFunc(slices.Clone(r.items[1:]), func(it *item) bool { return it.phase() > phaseClaims }))
-		if err := r.rollBack(ctx); err != nil {
-			return err
-		}
+		r.Confirm = nil // it is too late to cancel without a change
+	}
+	if err := r.rollBack(ctx); err != nil {
+		return err
 	}
 	r.createAll(ctx, r.items[1:])
 	r.items[0].err = r.finish(ctx, r.items[0])

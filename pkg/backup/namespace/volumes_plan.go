@@ -109,7 +109,7 @@ func (r *run) planVolumes(ctx context.Context) error {
 	var waiting []*item
 	request := planning.RefillRequest{Namespace: r.Namespace, Snapshot: r.state.Set, Prefer: r.Prefer, Questions: r.Questions}
 	for _, it := range r.items {
-		if !it.is(claims) || it.otherVolume || it.Err != nil {
+		if !it.is(claims) || it.otherVolume || it.isHeld || it.Err != nil {
 			continue
 		}
 		former, err := r.formerVolume(it)

@@ -83,7 +83,7 @@ func TestOnlyImagesThatWroteToTheSameDataCount(t *testing.T) {
 		return owned(workload("ReplicaSet", "app-old", pod(image)), "apps/v1", "Deployment", "app")
 	}
 	readOnly := func(image, in string) string { return change(deployment(image), in+"}", in+", readOnly: true}") }
-	const updated = "shop/app (Deployment): app:1 on claim data, last written by app:2"
+	const updated = "shop/app (Deployment): app:1 on claim data, later used by app:2"
 	old := s{data, deployment("app:1")}
 	for name, c := range map[string]struct {
 		saved s
@@ -106,26 +106,26 @@ func TestOnlyImagesThatWroteToTheSameDataCount(t *testing.T) {
 		"container was added": {s{data, deployment("web:1")}, []s{{data, initial("app:2")}}, ""},
 		"init container":      {s{data, initial("app:1")}, []s{{data, initial("app:2")}}, updated},
 		"another product": {
-			old, []s{{data, workload("Deployment", "new", pod("fork:9"))}, old}, "shop/app (Deployment): app:1 on claim data, last written by fork:9",
+			old, []s{{data, workload("Deployment", "new", pod("fork:9"))}, old}, "shop/app (Deployment): app:1 on claim data, later used by fork:9",
 		},
 		"claim templates": {
 			append(s{set("db:1")}, replicas...), []s{append(s{set("db:2")}, replicas...)},
-			"shop/db (StatefulSet): db:1 on claims data-db-0, data-db-1, last written by db:2",
+			"shop/db (StatefulSet): db:1 on claims data-db-0, data-db-1, later used by db:2",
 		},
 		"one of two writers": {
 			s{data, deployment("app:1"), cron("app:1")}, []s{{data, deployment("app:1"), cron("app:2")}},
-			"shop/task (CronJob): app:1 on claim data, last written by app:2",
+			"shop/task (CronJob): app:1 on claim data, later used by app:2",
 		},
 		"bare pod": {
-			s{data, barePod("one", pod("app:1"))}, []s{{data, barePod("two", pod("app:2"))}}, "shop/one (Pod): app:1 on claim data, last written by app:2",
+			s{data, barePod("one", pod("app:1"))}, []s{{data, barePod("two", pod("app:2"))}}, "shop/one (Pod): app:1 on claim data, later used by app:2",
 		},
 		"finished pod": {s{data, finished(barePod("one", pod("app:1")))}, []s{{data, barePod("one", pod("app:2"))}}, ""},
 		"operator": {
 			s{data, instance("db-1", "db:1")}, []s{{data, instance("db-1", "db:2"), finished(instance("init", "db:1"))}},
-			"shop/db (Cluster): db:1 on claim data, last written by db:2",
+			"shop/db (Cluster): db:1 on claim data, later used by db:2",
 		},
 		"saved during a rollout": {
-			s{data, daemon, member("app:0")}, []s{{data, daemon, member("app:1")}}, "shop/app (DaemonSet): app:0 on claim data, last written by app:1",
+			s{data, daemon, member("app:0")}, []s{{data, daemon, member("app:1")}}, "shop/app (DaemonSet): app:0 on claim data, later used by app:1",
 		},
 	} {
 		var later [][]objects.Object

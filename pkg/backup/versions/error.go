@@ -8,13 +8,13 @@ import (
 // KeepFlag is the flag with which a person lets older images start on newer data.
 const KeepFlag = "--keep-newer-data"
 
-// String returns a line such as "shop/db (StatefulSet): db:1 on claim data-db-0, last written by db:2".
+// String returns a line such as "shop/db (StatefulSet): db:1 on claim data-db-0, later used by db:2".
 func (d Downgrade) String() string {
 	noun := "claim"
 	if len(d.Claims) > 1 {
 		noun = "claims"
 	}
-	return fmt.Sprintf("%s/%s (%s): %s on %s %s, last written by %s", d.Workload.Namespace, d.Workload.Name, d.Workload.Kind,
+	return fmt.Sprintf("%s/%s (%s): %s on %s %s, later used by %s", d.Workload.Namespace, d.Workload.Name, d.Workload.Kind,
 		strings.Join(d.Old, ", "), noun, strings.Join(d.Claims, ", "), strings.Join(d.New, ", "))
 }
 
@@ -35,7 +35,7 @@ func (e *Error) CanGoBack() bool { return e.BackFlag != "" && len(e.WithoutBacku
 // Error names the workloads.
 func (e *Error) Error() string {
 	var b strings.Builder
-	b.WriteString("the restore would start older images on data that newer images have written:")
+	b.WriteString("the restore would start older images on data that newer images may have written:")
 	for _, d := range e.Downgrades {
 		fmt.Fprintf(&b, "\n  %s", d)
 	}

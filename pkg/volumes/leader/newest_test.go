@@ -84,14 +84,14 @@ func TestDryRunNamesChoiceAndLackOfSpaceAndChangesNothing(t *testing.T) {
 	s := siteWithNewerData(t)
 	s.play(step{action: install, claim: "team/db"}, step{action: deleteClaim, claim: "team/db"}, step{action: deleteNamespace}, step{action: fillDisk})
 	before := s.findCopies()
-	r := namespace.Request{Namespace: "shop", DryRun: true, API: s.clients, Volumes: s.Cluster}
-	results, err := namespace.Restore(t.Context(), s.snapshots[0], r)
+	r := namespace.Request{Namespace: "shop", DryRun: true, Prefer: copies.PreferBackup, API: s.clients, Volumes: s.Cluster}
+	results, err := namespace.Restore(t.Context(), s.stateOf(s.snapshots[0]), r)
 	expectText(t, fmt.Sprint(notesOf(results), err), "--prefer newest", "former data of team/db")
 	if after := s.findCopies(); len(after) != len(before) {
 		t.Errorf("the dry run has changed the copies from %v to %v", before, after)
 	}
 	s.purgeAsProposed(s.play(step{action: restoreNamespace}), "team/db")
-	results, err = namespace.Restore(t.Context(), s.snapshots[0], r)
+	results, err = namespace.Restore(t.Context(), s.stateOf(s.snapshots[0]), r)
 	must(t, err)
 	expectText(t, notesOf(results), "data from set-0-", "the trash has newer data")
 	expectText(t, s.play(step{action: restoreNamespace}), "the trash has newer data")

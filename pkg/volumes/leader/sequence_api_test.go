@@ -1,9 +1,6 @@
 package leader
 
 import (
-	"context"
-	"fmt"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,6 +15,7 @@ import (
 	metadatafake "k8s.io/client-go/metadata/fake"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/kelp-project/kelp/pkg/backup/namespace"
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
@@ -136,20 +134,15 @@ func (s *site) replaceObjects(saved savedObjects) {
 	}
 }
 
-// VolumeSet implements namespace.Snapshot.
-func (o savedObjects) VolumeSet() string { return o.set }
-
-// Select implements namespace.Snapshot.
-func (o savedObjects) Select(_ context.Context, wanted func(objects.Ref) bool) ([]objects.Object, error) {
+// stateOf returns the objects as the restore of a namespace reads them.
+func (s *site) stateOf(o savedObjects) namespace.State {
 	var all []objects.Object
 	for _, typed := range o.objects {
 		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
-		if err != nil {
-			return nil, fmt.Errorf("convert object: %w", err)
-		}
+		must(s.t, err)
 		u := &unstructured.Unstructured{Object: content}
 		resource, _ := meta.UnsafeGuessKindToResource(u.GroupVersionKind())
 		all = append(all, objects.Object{Ref: objects.Ref{Resource: resource.Resource, Namespace: u.GetNamespace(), Name: u.GetName()}, Unstructured: u})
 	}
-	return slices.DeleteFunc(all, func(o objects.Object) bool { return !wanted(o.Ref) }), nil
+	return namespace.State{Objects: all, Set: o.set}
 }

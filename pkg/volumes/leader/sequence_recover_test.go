@@ -65,18 +65,21 @@ var undelete = action{
 }
 
 var restoreNamespace = action{
-	forms:     []string{"restore namespace NAMESPACE from SNAPSHOT", "restore namespace NAMESPACE from SNAPSHOT with --prefer newest", "restore namespace team from SNAPSHOT"},
+	forms: []string{
+		"restore namespace NAMESPACE from SNAPSHOT with --prefer backup", "restore namespace NAMESPACE from SNAPSHOT",
+		"restore namespace team from SNAPSHOT with --prefer backup",
+	},
 	isCommand: true,
 	run: func(ctx context.Context, s *site, next step) effect {
-		r := namespace.Request{Namespace: next.namespace(), API: s.clients, Volumes: s.Cluster, Progress: s.show}
+		r := namespace.Request{Namespace: next.namespace(), Prefer: copies.PreferBackup, API: s.clients, Volumes: s.Cluster, Progress: s.show}
 		switch next.variant {
 		case 1:
-			r.Prefer = copies.PreferNewest
+			r.Prefer = ""
 		case 2:
 			r.Namespace = "team"
 			s.remove("team/db")
 		}
-		results, err := namespace.Restore(ctx, s.snapshotOf(next), r)
+		results, err := namespace.Restore(ctx, s.stateOf(s.snapshotOf(next)), r)
 		s.say(notesOf(results), err)
 		inNamespace := func(claim string) bool { return strings.HasPrefix(claim, r.Namespace+"/") }
 		return effect{isCommand: true, recovers: inNamespace, takesNewest: next.variant == 1}
