@@ -85,6 +85,7 @@ func TestDryRunNamesChoiceAndLackOfSpaceAndChangesNothing(t *testing.T) {
 	s.play(step{action: install, claim: "team/db"}, step{action: deleteClaim, claim: "team/db"}, step{action: deleteNamespace}, step{action: fillDisk})
 	before := s.findCopies()
 	r := namespace.Request{Namespace: "shop", DryRun: true, Prefer: copies.PreferBackup, API: s.clients, Volumes: s.Cluster}
+	r.History = namespace.NewHistory(r.Namespace, nil, nil)
 	results, err := namespace.Restore(t.Context(), s.stateOf(s.snapshots[0]), r)
 	expectText(t, fmt.Sprint(notesOf(results), err), "--prefer newest", "former data of team/db")
 	if after := s.findCopies(); len(after) != len(before) {

@@ -72,6 +72,7 @@ var restoreNamespace = action{
 	isCommand: true,
 	run: func(ctx context.Context, s *site, next step) effect {
 		r := namespace.Request{Namespace: next.namespace(), Prefer: copies.PreferBackup, API: s.clients, Volumes: s.Cluster, Progress: s.show}
+		r.History = namespace.NewHistory(r.Namespace, nil, nil)
 		switch next.variant {
 		case 1:
 			r.Prefer = ""
