@@ -18,7 +18,7 @@ import (
 )
 
 // vmLimit limits each step. It suits an emulator that shares its processor with other tests.
-const vmLimit = 40 * time.Minute
+const vmLimit = 75 * time.Minute
 
 // needMachine must be the first call of a test with a virtual machine. The emulator keeps one
 // processor busy, as two hosts do.
