@@ -147,7 +147,7 @@ func TestClaimThatWasPendingInSnapshotGetsItsLaterVolume(t *testing.T) {
 	claim := saved.objects[1].(*corev1.PersistentVolumeClaim)
 	claim.Spec.VolumeName = ""
 	claim.Status.Phase = corev1.ClaimPending
-	said := s.play(step{action: install, claim: "shop/files"}, step{action: deleteNamespace}, step{action: restoreNamespace})
+	said := s.play(step{action: install, claim: "shop/files"}, step{action: deleteNamespace}, step{action: restoreNamespace, variant: 1})
 	s.expectRecords("shop/db", "agent", 2)
 	expectText(t, said, "kelp volume undelete shop/files")
 }
