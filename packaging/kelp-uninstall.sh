@@ -39,11 +39,11 @@ find_kept() {
 	[ -n "${node:-}" ] || kept=$kept$(other_snapshot_dirs)$nl
 }
 
-# other_snapshot_dirs prints the directories of the server that have snapshots, except for the default one.
+# other_snapshot_dirs prints the directories of the server that have snapshots, except for kelp's own.
 other_snapshot_dirs() {
 	server=$(readlink -f "$data/server") || return 0
 	find "$server" -type f \( -name '*.snapshot' -o -name '*.snapshot.zst' \) 2>/dev/null | sed 's#/[^/]*$##' |
-		grep -vxF -e "$server" -e "$server/snapshots" || true
+		grep -vxF -e "$server" -e "$server/snapshots" -e "$server/deleted-objects" || true
 }
 
 # is_kept PATH returns true if a path is a link, or is in kept.

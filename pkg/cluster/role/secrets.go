@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -27,7 +28,7 @@ func removeServerData(cfg config.Config, p config.Paths, snapshotDir string) err
 		return err != nil || !info.Mode().IsRegular()
 	})
 	files = append(files, p.Kubeconfigs, p.CertificateBackups, p.Encryption, p.Copy, p.VersionFile, p.LastConfig, p.History, p.UnsharedAlerts)
-	files = append(files, p.WorkingInputs, p.FallbackInputs)
+	files = append(files, p.WorkingInputs, p.FallbackInputs, p.DeletedObjects)
 	// Until the datastore is gone, the next attempt may need the keys and the configuration for a snapshot.
 	if err := removeDatastore(p, snapshotDir); err != nil {
 		return fmt.Errorf("delete the datastore of the former server: %w", err)
@@ -80,7 +81,8 @@ func hasKeys(p config.Paths) bool {
 // removeKeys deletes the default tokens, and all certificates and keys but the CAs that nodes trust.
 func removeKeys(cfg config.Config) error {
 	p := cfg.Paths()
-	tokens := slices.DeleteFunc([]string{p.TokenFile, p.AgentTokenFile}, func(path string) bool { return path == filepath.Clean(cfg.TokenFile) })
+	tokens := []string{p.TokenFile, p.AgentTokenFile, token.RestoredWithFile(p)}
+	tokens = slices.DeleteFunc(tokens, func(path string) bool { return path == filepath.Clean(cfg.TokenFile) })
 	if err := remove(tokens...); err != nil {
 		return err
 	}

@@ -112,8 +112,8 @@ func (e entry) hash(sealingKeys []byte) []byte {
 	return s.Hash
 }
 
-// restoredWithFile has the token with which a restore has opened its snapshot, if that token was rotated later.
-func restoredWithFile(p config.Paths) string { return p.TokenFile + ".restored-with" }
+// RestoredWithFile returns the file of the token with which a restore has opened its snapshot, if that token was rotated later.
+func RestoredWithFile(p config.Paths) string { return p.TokenFile + ".restored-with" }
 
 // TolerateConfigured lets a server start with the token in its configuration although a restore has kept the
 // rotation of that token. The cluster does not accept the token.
@@ -122,10 +122,10 @@ func TolerateConfigured(cfg config.Config) error {
 	if err != nil || !configured {
 		return err
 	}
-	return writeFile(restoredWithFile(cfg.Paths()), t)
+	return writeFile(RestoredWithFile(cfg.Paths()), t)
 }
 
 func isTolerated(p config.Paths, configured Token) bool {
-	t, exists, err := readFile(restoredWithFile(p))
+	t, exists, err := readFile(RestoredWithFile(p))
 	return err == nil && exists && t.Matches(configured)
 }
