@@ -73,6 +73,7 @@ var otherKeys = []string{
 	"kelp.io/predecessors",
 	"kelp.io/prune-checked",
 	"kelp.io/restart",
+	"kelp.io/restore-waits",
 	"kelp.io/running-nodes",
 	"kelp.io/servicelb",
 	"kelp.io/source-object",
