@@ -62,6 +62,7 @@ const (
 	VolumeDiskMissing   Code = "volume-disk-missing"
 	VolumeEphemeral     Code = "volume-ephemeral"
 	VolumeFailedOver    Code = "volume-failed-over"
+	VolumeFillsDisk     Code = "volume-fills-disk"
 	VolumeFrozen        Code = "volume-frozen"
 	VolumeHidden        Code = "volume-hidden"
 	VolumeLeftBehind    Code = "volume-left-behind"
