@@ -15,10 +15,14 @@ type Threshold struct {
 	Dir      string  `json:"dir"`                // on the file system that the kubelet watches
 	Fraction float64 `json:"fraction,omitempty"` // of the size of the file system
 	Bytes    int64   `json:"bytes,omitempty"`
+	// Inodes is set if the sizes are of inodes instead of bytes.
+	Inodes bool `json:"inodes,omitempty"`
 	// Device is that of Dir, or 0 if it is not known. With it, a disk that hangs does not keep others
 	// from being measured. SetThresholds sets it.
 	Device uint64 `json:"device,omitempty"`
 }
+
+func (t Threshold) of(total int64) int64 { return max(t.Bytes, int64(t.Fraction*float64(total))) }
 
 func (t Threshold) device() uint64 {
 	if t.Device != 0 {
@@ -59,8 +63,8 @@ func highestThreshold(device uint64, total int64) int64 {
 	}
 	var highest int64
 	for _, t := range *all {
-		if t.device() == device {
-			highest = max(highest, t.Bytes, int64(t.Fraction*float64(total)))
+		if !t.Inodes && t.device() == device {
+			highest = max(highest, t.of(total))
 		}
 	}
 	return highest

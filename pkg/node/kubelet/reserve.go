@@ -14,7 +14,7 @@ import (
 // diskEviction is the default threshold for free disk space. kelp's reserve is above it.
 var diskEviction = fmt.Sprintf("%d%%", disk.EvictionPercent)
 
-// diskThresholds returns the hard and soft thresholds for free disk space, including the user's.
+// diskThresholds returns the hard and soft thresholds for free disk space and inodes, including the user's.
 func diskThresholds(server *options.KubeletServer, paths config.Paths) ([]disk.Threshold, error) {
 	all, err := eviction.ParseThresholdConfig(nil, server.EvictionHard, server.EvictionSoft, server.EvictionSoftGracePeriod, nil)
 	if err != nil {
@@ -26,10 +26,11 @@ func diskThresholds(server *options.KubeletServer, paths config.Paths) ([]disk.T
 		if parsed.Value.Quantity != nil {
 			t.Bytes = parsed.Value.Quantity.Value()
 		}
+		t.Inodes = parsed.Signal == evictionapi.SignalNodeFsInodesFree || parsed.Signal == evictionapi.SignalImageFsInodesFree
 		switch parsed.Signal {
-		case evictionapi.SignalNodeFsAvailable:
+		case evictionapi.SignalNodeFsAvailable, evictionapi.SignalNodeFsInodesFree:
 			t.Dir = server.RootDirectory
-		case evictionapi.SignalImageFsAvailable:
+		case evictionapi.SignalImageFsAvailable, evictionapi.SignalImageFsInodesFree:
 			t.Dir = paths.ContainerdRoot
 		default:
 			continue

@@ -25,8 +25,8 @@ func thresholdsWith(t *testing.T, dropIn string, args ...string) []disk.Threshol
 func TestDiskReserveIsAboveDefaultThresholds(t *testing.T) {
 	t.Parallel()
 	thresholds := thresholdsWith(t, "")
-	if len(thresholds) != 2 {
-		t.Fatalf("the thresholds are %+v, want those of nodefs and imagefs", thresholds)
+	if len(thresholds) != 4 {
+		t.Fatalf("the thresholds are %+v, want those for the space and the inodes of nodefs and imagefs", thresholds)
 	}
 	for _, total := range []int64{1 << 30, 1 << 44} {
 		reserve := disk.Space{Total: total}.Reserve()
