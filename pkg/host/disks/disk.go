@@ -28,6 +28,7 @@ type Disk struct {
 	Err        error   // of the measurement or of the last write; see ConditionOf
 	Btrfs      *Btrfs  // nil for other file systems, and if it was not read
 	Usage      []Share // nil unless it was counted
+	Growth     string  // the disk.Pressure.Cause of one that is short
 
 	id       string // tells file systems apart; empty if the measurement has failed
 	checkDir string // takes the file of the checks

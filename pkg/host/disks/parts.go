@@ -78,13 +78,9 @@ func countParts(ctx context.Context, d Disk, parts []Part) []Part {
 		return nil
 	}
 	list, _ := disk.Ask(ctx, disk.Request{Dir: d.Dir, Operation: "count parts of", Limit: countLimit}, func() (list []Part, err error) {
-		mounts, err := mountinfo.GetMounts(nil)
+		borders, err := mountPoints()
 		if err != nil {
 			return nil, err
-		}
-		borders := map[string]bool{}
-		for _, m := range mounts {
-			borders[m.Mountpoint] = true
 		}
 		for _, p := range parts {
 			var share Share

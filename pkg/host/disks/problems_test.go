@@ -22,13 +22,13 @@ func textOf(problems []health.Problem) string {
 
 func TestEachCauseHasOneText(t *testing.T) {
 	low := disk.Space{Total: 100 << 20, Free: 8 << 20}
-	usage := []Share{{Volumes, 30 << 20, 900}, {Trash, 60 << 20, 50}, {Logs, 1, 1}}
+	usage := []Share{{Kind: Volumes, Bytes: 30 << 20, Inodes: 900}, {Kind: Trash, Bytes: 60 << 20, Inodes: 50}, {Kind: Logs, Bytes: 1, Inodes: 1}}
 	for name, c := range map[string]struct {
 		disk Disk
 		want string
 	}{
 		"healthy":        {Disk{Space: disk.Space{Total: 1000, Free: 110}, Inodes: 1000, FreeInodes: 70}, ""},
-		"small trash":    {Disk{Space: low, Usage: []Share{{Volumes, 90 << 20, 1}, {Trash, 1 << 20, 1}}}, "| free some space"},
+		"small trash":    {Disk{Space: low, Usage: []Share{{Kind: Volumes, Bytes: 90 << 20, Inodes: 1}, {Kind: Trash, Bytes: 1 << 20, Inodes: 1}}}, "| free some space"},
 		"no figures":     {Disk{}, ""},
 		"system image":   {Disk{Space: low, ReadOnly: true}, ""},
 		"space":          {Disk{Space: low, Usage: usage}, "out of space: 8.0 MiB of 100 MiB are free; used by the trash of volumes (60 MiB), volumes (30 MiB) |"},

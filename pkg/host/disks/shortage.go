@@ -37,6 +37,7 @@ func (d Disk) shortage() health.Problem {
 		cause = "the file system in memory"
 	}
 	amount := func(s Share) int64 { return s.Bytes }
+	top := func(s Share) portion { return s.mostBytes }
 	format := printable.Size[int64]
 	remedy := "free some space"
 	if d.lacksSpace() {
@@ -44,6 +45,7 @@ func (d Disk) shortage() health.Problem {
 	} else {
 		cause += fmt.Sprintf(" is running out of inodes: %d of %d are free", d.FreeInodes, d.Inodes)
 		amount = func(s Share) int64 { return s.Inodes }
+		top = func(s Share) portion { return s.mostInodes }
 		format = func(n int64) string { return fmt.Sprint(n) }
 		remedy = "delete some files, because each file uses an inode"
 	}
@@ -54,7 +56,17 @@ func (d Disk) shortage() health.Problem {
 		if s.Kind == StandbyCopies {
 			size = "up to " + size
 		}
-		parts = append(parts, fmt.Sprintf("%s (%s)", s.Kind, size))
+		if p := top(s); p.claim != "" {
+			size += ", of which " + p.claim + " has " + format(p.amount)
+		}
+		name := string(s.Kind)
+		if s.Kind == Others {
+			name = "files of the host and of hostPath volumes"
+		}
+		parts = append(parts, fmt.Sprintf("%s (%s)", name, size))
+	}
+	if d.Growth != "" {
+		cause += "; " + d.Growth
 	}
 	if len(parts) > 0 {
 		cause += "; used by " + strings.Join(parts, ", ")

@@ -26,6 +26,7 @@ func Survey(ctx context.Context, cfg config.Config) (found []health.Problem) {
 			d.Err = errors.New("no response in time")
 		}
 		if d.short() {
+			d.Growth = growthOf(counting, cfg, d)
 			d.Usage, _ = Count(counting, cfg, d) // the problem is true without it
 		}
 		found = append(found, d.Problems()...)

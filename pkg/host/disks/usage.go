@@ -40,6 +40,36 @@ const (
 type Share struct {
 	Kind          Kind
 	Bytes, Inodes int64
+
+	// mostBytes and mostInodes are the volumes that have the most of each, in the Share of the Volumes.
+	mostBytes, mostInodes portion
+}
+
+// portion is the amount that the volume of a claim has.
+type portion struct {
+	claim  string
+	amount int64
+}
+
+// add adds the count of a directory, which is a volume if claim is set.
+func (s *Share) add(tree Share, claim string) {
+	s.Bytes += tree.Bytes
+	s.Inodes += tree.Inodes
+	if claim != "" && tree.Bytes > s.mostBytes.amount {
+		s.mostBytes = portion{claim, tree.Bytes}
+	}
+	if claim != "" && tree.Inodes > s.mostInodes.amount {
+		s.mostInodes = portion{claim, tree.Inodes}
+	}
+}
+
+// claimOf returns the claim in the name of a volume's directory, or "".
+func claimOf(path string) string {
+	fields := strings.Split(filepath.Base(path), "_")
+	if len(fields) != 3 || !isVolume(fields[0]) {
+		return ""
+	}
+	return fields[1] + "/" + fields[2]
 }
 
 // countLimit ends the wait for a count. It suits millions of files on a slow disk.
@@ -63,7 +93,7 @@ func Count(ctx context.Context, cfg config.Config, d Disk) ([]Share, error) {
 		}
 	}
 	shares, err := disk.Ask(ctx, disk.Request{Dir: d.Dir, Operation: "count files in", Limit: countLimit}, func() ([]Share, error) {
-		return countDirs(ctx, withStrangers(own, cfg.Paths().LocalStorage), mounts)
+		return countDirs(ctx, withEntries(own, cfg.Paths().LocalStorage), mounts)
 	})
 	if err != nil {
 		return nil, err
@@ -71,20 +101,26 @@ func Count(ctx context.Context, cfg config.Config, d Disk) ([]Share, error) {
 	return d.withRest(shares), nil
 }
 
-// withStrangers adds what other programs have put beside the volumes, if the list has their directory.
-func withStrangers(dirs []Dir, storage string) []Dir {
+// withEntries adds each volume, and what other programs have put beside the volumes, if the list has their directory.
+func withEntries(dirs []Dir, storage string) []Dir {
 	if !slices.ContainsFunc(dirs, func(d Dir) bool { return d.Path == storage }) {
 		return dirs
 	}
-	entries, _ := os.ReadDir(storage) // the count reports the error
-	var strangers []Dir
+	entries, _ := os.ReadDir(storage)           // the count reports the error
+	actual, _ := filepath.EvalSymlinks(storage) // the same
+	mounted, _ := mountPoints()                 // Count has just read them
+	var inner []Dir
 	for _, e := range entries {
-		isOwn := isVolume(e.Name()) || strings.HasPrefix(e.Name(), ".")
-		if !isOwn && e.Type() != os.ModeSymlink {
-			strangers = append(strangers, Dir{Path: filepath.Join(storage, e.Name()), Kind: Others})
+		path := filepath.Join(storage, e.Name())
+		switch {
+		case e.Type() == os.ModeSymlink, strings.HasPrefix(e.Name(), "."):
+		case !isVolume(e.Name()):
+			inner = append(inner, Dir{Path: path, Kind: Others})
+		case e.IsDir() && !mounted[filepath.Join(actual, e.Name())]:
+			inner = append(inner, Dir{Path: path, Kind: Volumes})
 		}
 	}
-	return append(strangers, dirs...) // the last kind of a path counts
+	return append(inner, dirs...) // the last kind of a path counts
 }
 
 // containerDirs returns the writable layers of the containers that run.
@@ -127,9 +163,11 @@ func countDirs(ctx context.Context, dirs []Dir, mounts []*mountinfo.Info) ([]Sha
 			i = len(shares)
 			shares = append(shares, Share{Kind: kind})
 		}
-		if err := addTree(ctx, &shares[i], path, borders); err != nil {
+		var tree Share
+		if err := addTree(ctx, &tree, path, borders); err != nil {
 			return nil, fmt.Errorf("count files in %s: %w", path, err)
 		}
+		shares[i].add(tree, claimOf(path))
 	}
 	return shares, ctx.Err()
 }

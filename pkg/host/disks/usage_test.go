@@ -15,7 +15,7 @@ func TestFilesBesideTheVolumesDoNotCountAsVolumes(t *testing.T) {
 		}
 	}
 	dirs := []Dir{{Path: storage, Kind: Volumes}, {Path: filepath.Join(storage, "backups"), Kind: Snapshots}}
-	shares, err := countDirs(t.Context(), withStrangers(dirs, storage), nil)
+	shares, err := countDirs(t.Context(), withEntries(dirs, storage), nil)
 	want := map[Kind]int64{Volumes: 3, Snapshots: 1}
 	if err != nil || len(shares) != len(want) {
 		t.Fatalf("the shares are %v: %v", shares, err)

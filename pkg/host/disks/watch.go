@@ -67,6 +67,11 @@ func (c count) due(d Disk, now time.Time) bool {
 
 func (w *watcher) pass(ctx context.Context, cfg config.Config, dirs []Dir, now time.Time) {
 	measured := Measure(ctx, dirs, w.patience)
+	for i, d := range measured {
+		if d.Err == nil && d.short() {
+			measured[i].Growth = growthOf(ctx, cfg, d)
+		}
+	}
 	w.update(ctx, func() {
 		var list []*watched
 		for _, d := range measured {
