@@ -50,7 +50,7 @@ func (b budget) fit(ctx context.Context, r *volumes.BackupRequest, claims []stri
 	if err != nil {
 		return err
 	}
-	old, err := b.expendable(ctx)
+	old, err := b.expendable(ctx, room)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,10 @@ func roomToMake(found volumes.Estimated, room store.Room) int64 {
 
 // expendable returns the snapshots whose deletion can free space in the directory, the oldest first. There are none
 // while another operation holds space that it will release.
-func (b budget) expendable(ctx context.Context) ([]store.Entry, error) {
+func (b budget) expendable(ctx context.Context, room store.Room) ([]store.Entry, error) {
+	if !room.MayDelete() {
+		return nil, nil
+	}
 	isBusy, err := b.client.UsesTemporarySpace(ctx)
 	if err != nil || isBusy {
 		return nil, err
@@ -134,7 +137,7 @@ func (b budget) expendable(ctx context.Context) ([]store.Entry, error) {
 // free deletes snapshots with their backups, one after another, until so many bytes are left.
 func (b budget) free(ctx context.Context, old []store.Entry, room store.Room, wanted int64) (store.Room, error) {
 	for _, e := range old {
-		if room.Left() >= wanted {
+		if room.Left() >= wanted || !room.MayDelete() {
 			break
 		}
 		if err := b.owner.Dir.Delete(e.Name); err != nil {

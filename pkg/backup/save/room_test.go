@@ -25,6 +25,7 @@ type smallDisk struct {
 	others, perSet int64
 	needs          []volumes.Need
 	busy           bool
+	pressure       disk.Pressure
 }
 
 func (d *smallDisk) Sets(context.Context) ([]volumes.Set, error)      { return d.sets, nil }
@@ -42,7 +43,7 @@ func (d *smallDisk) Forget(_ context.Context, name string) error {
 
 func (d *smallDisk) room(context.Context) (store.Room, error) {
 	backups := 10*gb + int64(len(d.sets)-1)*d.perSet
-	return store.Room{Space: disk.Space{Total: 100 * gb, Free: 100*gb - d.others - backups}, Shared: true, Backups: backups}, nil
+	return store.Room{Space: disk.Space{Total: 100 * gb, Free: 100*gb - d.others - backups}, Shared: true, Backups: backups, Pressure: d.pressure}, nil
 }
 
 func TestBackupsStayWithinHalfOfTheFreeSpace(t *testing.T) {
@@ -71,6 +72,14 @@ func TestBackupsStayWithinHalfOfTheFreeSpace(t *testing.T) {
 		"other data has grown":         {smallDisk: smallDisk{others: 60 * gb, perSet: 3 * gb}, kept: "1234"},
 		"the newest stays in any case": {smallDisk: smallDisk{others: 77 * gb, perSet: 3 * gb}, kept: "4"},
 		"the history is not the cause": {smallDisk: smallDisk{others: 88 * gb, perSet: 1 << 20, needs: []volumes.Need{small}}, kept: "01234", refused: []string{"small"}},
+
+		"a volume is filling the disk": {smallDisk: smallDisk{others: 60 * gb, perSet: 3 * gb, pressure: disk.Pressure{Falling: true}}, kept: "01234"},
+		"its writer is being stopped":  {smallDisk: smallDisk{others: 73 * gb, perSet: 3 * gb, pressure: disk.Pressure{Stopping: true}}, kept: "01234"},
+		"the shortage remains":         {smallDisk: smallDisk{others: 73 * gb, perSet: 3 * gb, pressure: disk.Pressure{Held: true}}, kept: "1234"},
+		"small backups go on beside a held volume": {
+			smallDisk: smallDisk{others: 69 * gb, perSet: 3 * gb, pressure: disk.Pressure{Held: true}, needs: []volumes.Need{{Claim: "tiny", Bytes: gb / 4}, medium}},
+			kept:      "01234", refused: []string{"medium"},
+		},
 	} {
 		own := cfg
 		own.Snapshots.Dir = t.TempDir()

@@ -3,7 +3,10 @@ package save
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
+
+	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -21,6 +24,9 @@ const (
 
 // shortage decides when the backups must give way to other data on their disk.
 type shortage struct {
+	// busy is locked while room is being made, and guards the other fields.
+	busy sync.Mutex
+
 	since, tried time.Time
 	wasUrgent    bool
 }
@@ -28,7 +34,8 @@ type shortage struct {
 // isDue reports whether room must be made now, and records that attempt.
 func (s *shortage) isDue(room store.Room, now time.Time) bool {
 	if room.Left() >= 0 {
-		*s = shortage{}
+		s.since, s.tried = time.Time{}, time.Time{}
+		s.wasUrgent = false
 		return false
 	}
 	if s.since.IsZero() {
@@ -48,35 +55,52 @@ func (s *shortage) isDue(room store.Room, now time.Time) bool {
 
 // watchRoom deletes the oldest backups when other data grows into their space, until ctx ends.
 func (s *Scheduler) watchRoom(ctx context.Context) error {
-	var short shortage
 	loop := poll.Loop{Every: roomInterval, Warning: "failed to make room in snapshot directory"}
 	return loop.Run(ctx, func(ctx context.Context) error {
-		if !s.hasBackups.Load() {
-			return nil
-		}
-		from, _ := s.locate()
-		if err := from.CheckDir(); err != nil { // Sync reports it
-			return nil
-		}
-		room, err := from.Room(ctx)
-		if err != nil || !short.isDue(room, s.now()) {
-			return err
-		}
-		documents := from.Datastore.State()
-		defer documents.Close()
-		client := volumes.NewClient(documents)
-		isBusy, err := client.UsesTemporarySpace(ctx)
-		if err != nil || isBusy {
-			short.tried = time.Time{}
-			return err
-		}
-		at, err := from.Location()
-		if err != nil {
-			return err
-		}
-		defer s.wakeSync.Send()
-		return Fit(ctx, from.Owner, client, &volumes.BackupRequest{To: at}, nil, nil)
+		_, err := s.makeRoom(ctx)
+		return err
 	})
+}
+
+// GiveWay deletes the oldest backups now if they lack room. It returns false if that has to wait.
+func (s *Scheduler) GiveWay(ctx context.Context) (isDone bool) {
+	isDone, err := s.makeRoom(ctx)
+	if err != nil {
+		log.G(ctx).WithError(err).Warn("failed to make room in snapshot directory")
+	}
+	return isDone
+}
+
+func (s *Scheduler) makeRoom(ctx context.Context) (isDone bool, _ error) {
+	if !s.short.busy.TryLock() {
+		return false, nil
+	}
+	defer s.short.busy.Unlock()
+	if !s.hasBackups.Load() {
+		return true, nil
+	}
+	from, _ := s.locate()
+	if err := from.CheckDir(); err != nil { // Sync reports it
+		return true, nil
+	}
+	room, err := from.Room(ctx)
+	if err != nil || !s.short.isDue(room, s.now()) {
+		return true, err
+	}
+	documents := from.Datastore.State()
+	defer documents.Close()
+	client := volumes.NewClient(documents)
+	isBusy, err := client.UsesTemporarySpace(ctx)
+	if err != nil || isBusy || !room.MayDelete() {
+		s.short.tried = time.Time{}
+		return false, err
+	}
+	at, err := from.Location()
+	if err != nil {
+		return true, err
+	}
+	defer s.wakeSync.Send()
+	return true, Fit(ctx, from.Owner, client, &volumes.BackupRequest{To: at}, nil, nil)
 }
 
 // hasOldBackups reports whether several scheduled snapshots in a list have volumes.

@@ -40,6 +40,7 @@ type Scheduler struct {
 	orders     *orders
 	refused    refusals
 	hasBackups atomic.Bool // several scheduled snapshots in the directory have volumes
+	short      shortage
 	// These announce new settings.
 	wakeSync, wakeRun wakeup.Signal
 	// unmounted is set if Sync has last found the directory of the cluster missing.

@@ -18,12 +18,32 @@ type Room struct {
 	// Shared is set if the disk also holds volumes or the datastore. Only then is Backups measured, in bytes.
 	Shared  bool
 	Backups int64
+	// Pressure is that of a disk with volumes.
+	Pressure disk.Pressure
+}
+
+// isCrowded reports whether the backups lack room because of something that is filling the disk, or has been stopped for
+// that. It may release its space soon, and a deleted backup would not return.
+func (r Room) isCrowded() bool {
+	isOvertaken := r.Pressure.Falling && r.Backups > r.half()
+	return r.Shared && (r.Pressure.Held || isOvertaken)
+}
+
+// MayDelete reports whether old backups may go to make room. On a crowded disk, only its reserve justifies that.
+func (r Room) MayDelete() bool {
+	if r.Pressure.Stopping {
+		return false
+	}
+	return !r.isCrowded() || r.BeforeReserve() < 0
 }
 
 // Left returns how many bytes the backups may grow. It is negative if they take too much.
 func (r Room) Left() int64 {
 	if r.Space.Total == 0 { // the file system reports no size
 		return 1 << 60
+	}
+	if r.isCrowded() { // small backups of the other volumes go on
+		return min(r.BeforeReserve(), max(r.half()-r.Backups, r.Space.Total/200))
 	}
 	if r.Shared {
 		return min(r.BeforeReserve(), r.half()-r.Backups)
@@ -54,7 +74,7 @@ func (owner Owner) Room(ctx context.Context) (Room, error) {
 	room, err := disk.Ask(ctx, request, func() (Room, error) {
 		space, err := disk.Measure(dir)
 		shared := disk.SharesSpace(dir, filepath.Dir(owner.Paths.Epoch)) || disk.SharesSpace(dir, owner.Paths.LocalStorage)
-		return Room{Space: space, Shared: shared}, err
+		return Room{Space: space, Shared: shared, Pressure: disk.PressureOn(owner.Paths.RunDir, dir)}, err
 	})
 	if err != nil || !room.Shared {
 		return room, err
