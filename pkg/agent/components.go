@@ -40,7 +40,7 @@ func components(s *subsystems) []supervisor.Component {
 		return poll.Forever(ctx, func(ctx context.Context) error { return s.checkServer(ctx, apiAddress) })
 	}}
 	// An agent without its node has nothing to keep running.
-	ofNode := node.Components(s.config, s.node, s.volumes.CheckVolume, node.Options{
+	ofNode := node.Components(s.config, s.node, s.volumes, node.Options{
 		After: afterBalancer, API: api, Images: imagestore.NewSource(s.config.Paths()), Essential: true,
 		Announcer: announcer, Restart: s.restart,
 	})

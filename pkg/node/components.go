@@ -56,7 +56,7 @@ func UnpackBinaries(ctx context.Context, paths config.Paths) error {
 }
 
 // Components returns the components of the node.
-func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opts Options) []supervisor.Component {
+func Components(cfg config.Config, n *Node, volumes kubelet.Volumes, opts Options) []supervisor.Component {
 	stop := shutdown.Options{
 		Node: cfg.Node.Name, ContainerdSocket: cfg.Paths().ContainerdSocket, HandOver: opts.Announcer.Leave, Restart: opts.Restart,
 		ClusterDNS: cfg.Network.ClusterDNS, ClusterDomain: cfg.Network.ClusterDomain, AwaitImages: n.Images.AwaitPackaged,
@@ -64,7 +64,7 @@ func Components(cfg config.Config, n *Node, checkVolume kubelet.VolumeCheck, opt
 	if !cfg.Containerd.External() && cfg.Network.Backend != config.BackendNone {
 		stop.KeepSandboxes = n.Containerd.KeepSandboxes
 	}
-	runKubelet := func(ctx context.Context) error { return n.Kubelet.Run(ctx, checkVolume, stop) }
+	runKubelet := func(ctx context.Context) error { return n.Kubelet.Run(ctx, volumes, stop) }
 	api, kubelet := []supervisor.Wait{opts.API}, []supervisor.Wait{opts.API, n.WaitForKubelet()}
 	kubeProxy := supervisor.Component{Name: names.KubeProxy, After: opts.After, Waits: kubelet, Run: n.Proxy.Run, Ready: n.Proxy.Ready}
 	if !cfg.KubeProxyEnabled() {

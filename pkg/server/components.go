@@ -277,7 +277,7 @@ func nodeComponents(s *subsystems) []supervisor.Component {
 		return append(list, probesWithoutNode(s))
 	}
 	role, account := labels.NewRoleLabeler(s.kubeconfig, s.config.Node.Name), serviceaccount.New(s.kubeconfig)
-	list := node.Components(s.config, s.node, s.volumes.worker.CheckVolume, node.Options{
+	list := node.Components(s.config, s.node, s.volumes.worker, node.Options{
 		After: []string{names.Certificates}, API: s.waitForServing()[0], Images: imagestore.NewSource(s.config.Paths()),
 		Announcer: s.announcer, Restart: s.restart,
 	})

@@ -42,8 +42,10 @@ func newVolumeBackups(s *subsystems) volumeBackups {
 	})
 	catalogs := catalog.New(s.config.Paths(), s.documents, stores)
 	stores.SyncCatalog, stores.Spool = catalogs.Sync, s.config.DataDir
+	trash := volumenode.NewSweeper(s.config)
+	trash.BackupsGiveWay = s.snapshots.GiveWay
 	return volumeBackups{
-		stores: stores, catalogs: catalogs, worker: volumenode.NewWorker(volumenode.MachineOf(s.config), stores), trash: volumenode.NewSweeper(s.config),
+		stores: stores, catalogs: catalogs, worker: volumenode.NewWorker(volumenode.MachineOf(s.config), stores), trash: trash,
 		endpoint: &repository.Endpoint{Documents: s.documents, Stores: stores, Identify: s.join.NodeFromCertificate},
 		known:    new(retention.Memory),
 	}

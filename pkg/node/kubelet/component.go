@@ -89,7 +89,7 @@ func (k *Kubelet) Check() error {
 // Run runs the kubelet until ctx ends. Pods keep running. It may be called again after it has
 // returned an error, but not after the kubelet has requested the exit of the process, because some
 // of its goroutines continue.
-func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck, stop shutdown.Options) error {
+func (k *Kubelet) Run(ctx context.Context, volumes Volumes, stop shutdown.Options) error {
 	defer k.healthz.Store(nil)
 	p := k.cfg.Paths()
 	dropIns, err := ReadDropIns(k.cfg.Kubelet.ConfigDir)
@@ -143,7 +143,7 @@ func (k *Kubelet) Run(ctx context.Context, checkVolume VolumeCheck, stop shutdow
 	k.renewed.Store(false)
 	k.synced.Store(false)
 	k.healthz.Store(&address)
-	return k.run(ctx, server, checkVolume, stop)
+	return k.run(ctx, server, volumes, stop)
 }
 
 // Ready returns nil if the kubelet is healthy and the Node has the condition Ready.

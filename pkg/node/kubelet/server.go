@@ -99,7 +99,7 @@ func parse(server *options.KubeletServer, set *arguments.Set) error {
 const configzName = "kubeletconfig"
 
 // run does what upstream's command does after parsing, except for signals, logging and exits.
-func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkVolume VolumeCheck, stop shutdown.Options) error {
+func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, volumes Volumes, stop shutdown.Options) error {
 	// All components of the process share the feature gates.
 	if err := utilfeature.DefaultMutableFeatureGate.SetFromMap(server.FeatureGates); err != nil {
 		return fmt.Errorf("set feature gates: %w", err)
@@ -124,7 +124,9 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, checkV
 		k.running.Store(created)
 		volumeWriters.pods, volumeWriters.runtime = created, deps.RemoteRuntimeService
 	})
-	if err := guardVolumes(ctx, deps.VolumePlugins, newVolumeWaits(checkVolume, volumeWriters, server.RootDirectory)); err != nil {
+	waits := newVolumeWaits(volumes.CheckVolume, volumeWriters, server.RootDirectory)
+	waits.admitWriter = volumes.AdmitWriter
+	if err := guardVolumes(ctx, deps.VolumePlugins, waits); err != nil {
 		return err
 	}
 	booting, booted := context.WithTimeout(ctx, bootTime)

@@ -25,6 +25,14 @@ const (
 // use it. The PersistentVolume is nil for a host path in a pod.
 type VolumeCheck func(ctx context.Context, path string, pv *corev1.PersistentVolume) (ours bool, err error)
 
+// Volumes is what the node knows about its local volumes.
+type Volumes interface {
+	// CheckVolume is a VolumeCheck.
+	CheckVolume(ctx context.Context, path string, pv *corev1.PersistentVolume) (ours bool, err error)
+	// AdmitWriter notes that a pod has a volume, and reports whether it may start containers with it.
+	AdmitWriter(*corev1.PersistentVolume, *corev1.Pod) bool
+}
+
 // volumeGuard is volumeWaits.admit for the plugins, which pass no context.
 type volumeGuard func(*volume.Spec, *corev1.Pod) (ours bool, err error)
 
@@ -35,13 +43,13 @@ func guardVolumes(ctx context.Context, plugins []volume.VolumePlugin, waits volu
 	for i, p := range plugins {
 		switch p.GetPluginName() {
 		case hostPathPluginName:
-			plugins[i] = guardedHostPaths{p, g}
+			plugins[i] = guardedHostPaths{p, g, waits.admitWriter}
 		case localPluginName:
 			local, ok := p.(localPlugin)
 			if !ok {
 				return fmt.Errorf("volume plugin %s has the unexpected type %T", localPluginName, p)
 			}
-			plugins[i] = guardedLocalVolumes{local, g, acquire}
+			plugins[i] = guardedLocalVolumes{local, g, acquire, waits.admitWriter}
 		}
 	}
 	return nil
@@ -62,7 +70,8 @@ func directoryOf(spec *volume.Spec) string {
 
 type guardedHostPaths struct {
 	volume.VolumePlugin
-	guard volumeGuard
+	guard       volumeGuard
+	admitWriter writerCheck
 }
 
 // NewMounter returns an error if the volume is missing.
@@ -74,7 +83,7 @@ func (p guardedHostPaths) NewMounter(spec *volume.Spec, pod *corev1.Pod) (volume
 	if err != nil {
 		return nil, err
 	}
-	return missingVolumeDirectory{mounter, p.guard, spec}, nil
+	return p.admitWriter.wrap(missingVolumeDirectory{mounter, p.guard, spec}, spec, pod), nil
 }
 
 // missingVolumeDirectory checks a host path again for each container, because nothing is mounted that
@@ -105,8 +114,9 @@ type localPlugin interface {
 
 type guardedLocalVolumes struct {
 	localPlugin
-	guard   volumeGuard
-	acquire func(*volume.Spec, *corev1.Pod) error // never waits
+	guard       volumeGuard
+	acquire     func(*volume.Spec, *corev1.Pod) error // never waits
+	admitWriter writerCheck
 }
 
 // NewMounter returns an error if the volume is missing or held, unless the pod has it mounted already.
@@ -124,6 +134,7 @@ func (p guardedLocalVolumes) NewMounter(spec *volume.Spec, pod *corev1.Pod) (vol
 	if ours {
 		mounter = volumeWithoutLease{sharedOwnership{mounter, p.localPlugin, directoryOf(spec)}, p.guard, spec}
 	}
+	mounter = p.admitWriter.wrap(mounter, spec, pod)
 	if waits {
 		mounter = volumeUsedByPreviousPod{mounter, func() error { return p.acquire(spec, pod) }}
 	}

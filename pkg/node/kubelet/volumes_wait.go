@@ -43,6 +43,8 @@ type volumeWaits struct {
 	writers  *writers
 	podsDir  string
 	refusals *lru.Cache // the last text, by podVolume
+	// admitWriter may be nil.
+	admitWriter writerCheck
 }
 
 type podVolume struct {
@@ -142,8 +144,7 @@ func (m volumeUsedByPreviousPod) GetPath() string {
 	return m.Mounter.GetPath()
 }
 
-// volumeWithoutLease checks a mounted volume again for each container. The kubelet's error has the name
-// of this type.
+// volumeWithoutLease checks a mounted volume again for each container.
 type volumeWithoutLease struct {
 	volume.Mounter
 	guard volumeGuard

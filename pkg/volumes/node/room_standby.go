@@ -31,7 +31,7 @@ func (r reclaimer) reclaimSuperseded(ctx context.Context, entries []volumedir.En
 			return errors.Join(append(failed, err)...)
 		}
 		if fate := fateOf(entries[i:]); fate.IsDispensable() {
-			failed = append(failed, r.reclaim(ctx, e, fate, need))
+			failed = append(failed, r.reclaimIfShort(ctx, e, fate, need))
 		}
 	}
 	return errors.Join(failed...)

@@ -27,6 +27,15 @@ const (
 // StopPods stops the containers of the pods with some UIDs, within their grace periods. It needs no API.
 // The kubelet starts them again as their restart policies say.
 func (m Machine) StopPods(ctx context.Context, uids []string) error {
+	isOfPods := func(c *cri.Container) bool { return slices.Contains(uids, c.Labels[kubelet.KubernetesPodUIDLabel]) }
+	return m.stopContainers(ctx, isOfPods, stopContainer)
+}
+
+// stopFunc returns when a container has ended.
+type stopFunc func(context.Context, cri.RuntimeServiceClient, *cri.Container) error
+
+// stopContainers stops the chosen ones of the containers that run, all at once.
+func (m Machine) stopContainers(ctx context.Context, isChosen func(*cri.Container) bool, stop stopFunc) error {
 	conn, err := grpc.NewClient("unix://"+m.Paths.ContainerdSocket, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return err
@@ -44,8 +53,8 @@ func (m Machine) StopPods(ctx context.Context, uids []string) error {
 	}
 	var stopping errgroup.Group
 	for _, c := range list.Containers {
-		if slices.Contains(uids, c.Labels[kubelet.KubernetesPodUIDLabel]) {
-			stopping.Go(func() error { return stopContainer(ctx, runtime, c) })
+		if isChosen(c) {
+			stopping.Go(func() error { return stop(ctx, runtime, c) })
 		}
 	}
 	return stopping.Wait()
@@ -67,7 +76,16 @@ func stopContainer(ctx context.Context, runtime cri.RuntimeServiceClient, c *cri
 		grace -= int64(time.Since(began).Seconds())
 	}
 	const leastGrace = 2 // as in the kubelet
-	if _, err := runtime.StopContainer(ctx, &cri.StopContainerRequest{ContainerId: c.Id, Timeout: max(grace, leastGrace)}); err != nil {
+	return stopWithin(ctx, runtime, c, max(grace, leastGrace))
+}
+
+// killContainer gives no grace period.
+func killContainer(ctx context.Context, runtime cri.RuntimeServiceClient, c *cri.Container) error {
+	return stopWithin(ctx, runtime, c, 0)
+}
+
+func stopWithin(ctx context.Context, runtime cri.RuntimeServiceClient, c *cri.Container, seconds int64) error {
+	if _, err := runtime.StopContainer(ctx, &cri.StopContainerRequest{ContainerId: c.Id, Timeout: seconds}); err != nil {
 		return fmt.Errorf("stop pod %s/%s: %w", c.Labels[kubelet.KubernetesPodNamespaceLabel], c.Labels[kubelet.KubernetesPodNameLabel], err)
 	}
 	return nil

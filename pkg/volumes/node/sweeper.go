@@ -12,8 +12,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/config"
-	"github.com/kelp-project/kelp/pkg/health"
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -34,6 +33,13 @@ type Sweeper struct {
 	keep atomic.Int64 // a time.Duration
 	// Ask returns what a server says about entries. It is called directly before their deletion.
 	Ask func(context.Context, volumedir.Question) (volumedir.Answer, error)
+	// BackupsGiveWay deletes superseded scheduled backups if their disk is short. It returns false if it has to be called
+	// again for that. It is nil on an agent.
+	BackupsGiveWay func(context.Context) (isDone bool)
+
+	pressure func() disk.Pressure // of the disk of the trash
+	// patience is how long a shortage must last before an entry goes that is not superseded.
+	patience time.Duration
 
 	// The other fields are only used by Run.
 	entries          []volumedir.Entry
@@ -43,18 +49,20 @@ type Sweeper struct {
 	refusals         map[string]refusal // by ID
 	inquiry          inquiry            // of this pass
 	nextRecall       time.Time
-	// purges has a problem for each entry with the former data of a claim that a full disk has deleted.
-	purges []health.Problem
+	shortSince       time.Time // zero unless the last pass has found the disk short
 }
 
 // NewSweeper returns a Sweeper that is not running yet.
 func NewSweeper(cfg config.Config) *Sweeper {
-	return MachineOf(cfg).Sweeper(time.Duration(cfg.Volumes.KeepDeleted))
+	s := MachineOf(cfg).Sweeper(time.Duration(cfg.Volumes.KeepDeleted))
+	s.patience = shortagePatience
+	return s
 }
 
 // Sweeper returns a Sweeper of the machine that keeps entries for a time.
 func (m Machine) Sweeper(keep time.Duration) *Sweeper {
 	s := &Sweeper{reclaimer: m.reclaimer(), Ask: m.AskServers, refusals: map[string]refusal{}}
+	s.pressure = func() disk.Pressure { return disk.PressureOn(m.Paths.RunDir, m.Paths.LocalStorage) }
 	s.keep.Store(int64(keep))
 	return s
 }
@@ -110,39 +118,7 @@ func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {
 	s.entries = slices.DeleteFunc(s.entries, func(e volumedir.Entry) bool { return gone[e.ID] })
 	s.recordAges(ctx, now)
 	failed = append(failed, s.makeRoom(ctx, now))
-	s.reportPurges(ctx, now)
-	return errors.Join(failed...)
-}
-
-// makeRoom deletes the oldest entries while space is short, unless a restore or move uses that space. The former
-// data of claims that were created again goes last.
-func (s *Sweeper) makeRoom(ctx context.Context, now time.Time) error {
-	if len(s.entries) == 0 {
-		return nil
-	}
-	release, err := s.trash.Claim()
-	if errors.Is(err, volumedir.ErrProtected) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer release()
-	failed := []error{s.makeRoomForPairs(ctx, now)}
-	for _, isLastRound := range []bool{false, true} {
-		for i, e := range s.entries {
-			short, err := s.short(s.trash.Dir(), 0)
-			if err != nil || !short {
-				return errors.Join(append(failed, err)...)
-			}
-			if !atomicfile.Exists(s.trash.Path(e.ID)) {
-				continue
-			}
-			if fate := s.fateOf(ctx, s.entries[i:], now, true); fate.Allows(true) && (fate.Kind != volumedir.LastResort || isLastRound) {
-				failed = append(failed, s.reclaimEarly(ctx, e, fate, now))
-			}
-		}
-	}
+	failed = append(failed, s.reportPurges(ctx, now))
 	return errors.Join(failed...)
 }
 

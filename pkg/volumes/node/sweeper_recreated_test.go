@@ -17,6 +17,7 @@ import (
 func TestFormerDataOfRecreatedClaimGoesLastWithAlert(t *testing.T) {
 	t.Parallel()
 	s, left := sweeperWith(t, "recreated", "older", "newest")
+	fillEntries(t, s)
 	s.warn = func(context.Context, string) {}
 	s.Ask = answering(func(e volumedir.Entry) volumedir.Fate {
 		if e.Claim == "shop/recreated" {
@@ -42,9 +43,9 @@ func TestFormerDataOfRecreatedClaimGoesLastWithAlert(t *testing.T) {
 	if len(left()) > 0 || len(problems) != 1 || problems[0].Code != health.VolumePurgedEarly || problems[0].Object != "shop/recreated" {
 		t.Fatalf("on a full disk, %q are left, with the problems %v", left(), problems)
 	}
-	must(t, s.sweep(ctx, now.Add(25*time.Hour)))
+	must(t, s.sweep(ctx, now.Add(week)))
 	if problems := tracker.Problems(); len(problems) > 0 {
-		t.Errorf("after a day, the problems are %v", problems)
+		t.Errorf("after a week, the problems are %v", problems)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -49,6 +50,8 @@ func sweeperWith(t *testing.T, names ...string) (*Sweeper, func() []string) {
 		must(t, volumedir.At(cfg.Paths().LocalStorage).Discard(t.Context(), dir, volumedir.Origin{}))
 	}
 	s := NewSweeper(cfg)
+	s.patience = 0
+	s.pressure = func() disk.Pressure { return disk.Pressure{} }
 	s.Ask = answering(func(e volumedir.Entry) volumedir.Fate {
 		if e.Reason == volumedir.ClaimDeleted {
 			return mayGo

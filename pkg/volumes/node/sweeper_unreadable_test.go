@@ -47,7 +47,7 @@ func TestEntryThatBecomesUnreadableAfterItsListingMakesNoRoom(t *testing.T) {
 	entries, err := s.trash.List()
 	must(t, err, os.Truncate(filepath.Join(s.trash.Dir(), entries[0].ID, "entry.json"), 20))
 	s.short = func(string, int64) (bool, error) { return true, nil }
-	must(t, s.reclaim(t.Context(), entries[0], mayGo, 0))
+	must(t, s.reclaimIfShort(t.Context(), entries[0], mayGo, 0))
 	if len(left()) != 1 {
 		t.Error("the entry was deleted")
 	}

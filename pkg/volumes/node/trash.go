@@ -3,19 +3,13 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
-	"time"
 
 	"github.com/containerd/log"
 	"golang.org/x/sys/unix"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
-	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -108,49 +102,4 @@ func (t *task) purge(ctx context.Context) error {
 		log.G(ctx).WithField("path", t.storage().Trash().Path(id)).Info("purged volume from the trash")
 	}
 	return errors.Join(failed...)
-}
-
-// eventTimeout limits an event, because the API may be down while a disk fills.
-const eventTimeout = 2 * time.Second
-
-// reclaimer frees space in the trash of a node.
-type reclaimer struct {
-	trash volumedir.Trash
-	short func(dir string, need int64) (bool, error)
-	warn  func(ctx context.Context, message string)
-}
-
-func (m Machine) reclaimer() reclaimer {
-	return reclaimer{trash: volumedir.At(m.Paths.LocalStorage).Trash(), short: disk.Short, warn: m.warnOfPurge}
-}
-
-// reclaim deletes an entry if its fate allows that, unless the disk has need bytes beyond its reserve.
-func (r reclaimer) reclaim(ctx context.Context, e volumedir.Entry, fate volumedir.Fate, need int64) error {
-	short, err := r.short(r.trash.Dir(), need)
-	if err != nil || !short {
-		return err
-	}
-	deleted, err := r.trash.Expire(ctx, e, fate, true)
-	if !deleted {
-		return err
-	}
-	log.G(ctx).WithField("name", e.Claim).WithField("path", r.trash.Path(e.ID)).
-		Warn("deleted volume from the trash early, because disk space is short")
-	r.warn(ctx, fmt.Sprintf("disk space is short: deleted the former data of claim %s (%s at %s, ID %s) from the trash",
-		e.Claim, e.Reason, e.Deleted.UTC().Format(time.RFC3339), e.ID))
-	// btrfs counts deleted files as free only with its next transaction.
-	_ = atomicfile.SyncFileSystem(r.trash.Dir()) // at worst one more entry is deleted
-	return nil
-}
-
-// warnOfPurge records an event of this node.
-func (m Machine) warnOfPurge(ctx context.Context, message string) {
-	client, err := m.API()
-	if err != nil {
-		return // the log has it
-	}
-	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
-	defer cancel()
-	node := corev1.ObjectReference{APIVersion: "v1", Kind: "Node", Name: m.Name, UID: types.UID(m.Name)} // as the kubelet names it
-	kubeclient.Record(ctx, client, kubeclient.Event{Object: node, Warning: true, Reason: "VolumeTrashPurged", Message: message, Component: "volumes", Node: m.Name})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/runaway"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -34,6 +35,7 @@ const ServerPath, Path = job.ServerPath, job.NodePath
 type Worker struct {
 	standbys
 	machine Machine
+	guard   *runaway.Guard
 	stores  *repository.Stores // nil on an agent
 	starts  chan *running
 	inboxes job.Inboxes
@@ -56,13 +58,14 @@ type running struct {
 
 // NewWorker returns a Worker that is not running yet. Only a server has stores.
 func NewWorker(m Machine, stores *repository.Stores) *Worker {
-	return &Worker{standbys: m.newStandbys(), machine: m, stores: stores, starts: make(chan *running), jobs: map[string]*running{}}
+	return &Worker{standbys: m.newStandbys(), machine: m, guard: m.newGuard(), stores: stores, starts: make(chan *running), jobs: map[string]*running{}}
 }
 
 // Run runs jobs until ctx is done. First it ends the backups that a crash has interrupted.
 func (w *Worker) Run(ctx context.Context) error {
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
+	jobs.Go(func() { _ = w.guard.Run(ctx) }) // ends with ctx
 	w.Sources.FenceNow(ctx)
 	w.machine.finishInterrupted(ctx, &jobs)
 	storage := volumedir.At(w.machine.Paths.LocalStorage)

@@ -50,5 +50,8 @@ func (t Trash) accept(ctx context.Context, dir string, e Entry) error {
 		return errors.Join(err, listErr)
 	}
 	log.G(ctx).WithField("name", e.Claim).Warn("disk is full, deleting volume without the trash")
-	return deleteTree(ctx, dir)
+	if err := deleteTree(ctx, dir); err != nil {
+		return err
+	}
+	return t.NoteEarlyPurge(e, e.Deleted)
 }

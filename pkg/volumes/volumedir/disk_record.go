@@ -37,6 +37,9 @@ func (r DiskRecord) IsUnmounted() bool {
 // DiskRecordFile returns the path of the DiskRecord.
 func (s Storage) DiskRecordFile() string { return filepath.Join(s.records, "disk.json") }
 
+// StoppedFile returns the path of the list of volumes whose writers are stopped, because they would fill the disk.
+func (s Storage) StoppedFile() string { return filepath.Join(s.records, "stopped.json") }
+
 // DiskRecord returns the stored record, which is zero if it is missing or cannot be read.
 func (s Storage) DiskRecord() DiskRecord {
 	var r DiskRecord

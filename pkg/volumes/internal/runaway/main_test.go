@@ -1,0 +1,10 @@
+package runaway
+
+import (
+	"os"
+	"testing"
+
+	"github.com/kelp-project/kelp/tests/hide"
+)
+
+func TestMain(m *testing.M) { os.Exit(hide.Mounts(m)) }
