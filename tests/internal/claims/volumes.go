@@ -19,6 +19,11 @@ var volumes = []Claim{
 			"pkg/controlplane/apiserver/admission_writers_limits.go",
 		},
 	},
+	{
+		Name:     "TestVolumeThatFillsItsDiskIsStopped",
+		Packages: []string{"pkg/volumes/internal/runaway"},
+		Files:    []string{"pkg/node/kubelet/volumes_full.go", "pkg/volumes/node/sweeper_room.go", "pkg/volumes/node/runaway.go"},
+	},
 	{Name: "TestVolumeIsImportedSharedAndGrown", Packages: []string{"pkg/volumes", "pkg/volumes/planning", "pkg/volumes/provision", "pkg/volumes/node"}},
 	{
 		Name:     "TestVolumeFollowsDataDirectory",
