@@ -6,12 +6,15 @@ import (
 	"net/netip"
 	"path/filepath"
 	"sync"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/etcd"
+	"github.com/kelp-project/kelp/pkg/datastore/growth"
 	"github.com/kelp-project/kelp/pkg/datastore/kine"
+	"github.com/kelp-project/kelp/pkg/datastore/room"
 	"github.com/kelp-project/kelp/pkg/pki"
 )
 
@@ -35,6 +38,8 @@ type Datastore struct {
 	members  []string // etcd members behind the load balancer, host:port
 	backend  backend
 	endpoint Endpoint
+	room     room.Guard
+	growth   growth.Meter
 
 	mu     sync.Mutex
 	client *clientv3.Client // created by the first call of Ready
@@ -88,9 +93,24 @@ func (externalBackend) Run(ctx context.Context) error {
 }
 
 func newSQLite(paths config.Paths) *Datastore {
-	store := kine.New(kine.Options{File: paths.SQLiteFile, Socket: paths.KineSocket})
-	return &Datastore{name: "sqlite", backend: store, endpoint: Endpoint{URLs: []string{store.URL()}}}
+	d := &Datastore{name: "sqlite"}
+	store := kine.New(kine.Options{File: paths.SQLiteFile, Socket: paths.KineSocket, Room: d.guard()})
+	d.backend = store
+	d.endpoint.URLs = []string{store.URL()}
+	return d
 }
+
+// guard returns the guard for the writes to a database on this machine, which also measures its growth.
+func (d *Datastore) guard() *room.Guard {
+	d.room.Written = func(w room.Write) { d.growth.Add(w.Key, w.Size, time.Now()) }
+	return &d.room
+}
+
+// Room returns the guard that knows which writes this server's database accepts.
+func (d *Datastore) Room() *room.Guard { return &d.room }
+
+// Growth returns the recent writes to this server's database.
+func (d *Datastore) Growth() *growth.Meter { return &d.growth }
 
 func newEtcd(in etcd.Inputs, paths config.Paths, members ...string) *Datastore {
 	client := pki.FilesOf(paths, pki.EtcdClient)
@@ -99,6 +119,7 @@ func newEtcd(in etcd.Inputs, paths config.Paths, members ...string) *Datastore {
 		d.endpoint.URLs = []string{balancerURL}
 		in.JoinClient = func() (*clientv3.Client, error) { return d.Client() }
 	}
+	in.Room = d.guard()
 	member := etcd.New(in)
 	if !d.LoadBalanced() {
 		d.endpoint.URLs = []string{member.URL()}

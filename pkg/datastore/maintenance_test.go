@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kelp-project/kelp/pkg/datastore/maintenance"
-	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -58,56 +56,6 @@ func TestFullDatastoreRecovers(t *testing.T) {
 		})
 		stop()
 		return errors.Join(err, <-watching)
-	}); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// A single member rejects writes when its disk is nearly full, because etcd exits when one of its
-// own writes fails. Reads still work, Ready returns the reason, and writes are accepted again when
-// there is free space.
-func TestWritesStopBeforeDiskIsFull(t *testing.T) {
-	t.Parallel()
-	m := newMachine(t)
-	d := newEtcd(m.in, m.paths)
-	var free atomic.Int64
-	free.Store(20 << 20)
-	if err := d.WithClient(t.Context(), func(ctx context.Context, client *clientv3.Client) error {
-		if _, err := client.Put(ctx, "/before", "x"); err != nil {
-			return err
-		}
-		s := maintenance.New(maintenance.Options{Connect: d.Client, LocalURL: d.Endpoint().URLs[0], Etcd: true, Dir: m.cfg.DataDir,
-			DiskUsage: func(string) (disk.Space, error) { return disk.Space{Free: free.Load(), Total: 100 << 30}, nil }})
-		ctx, stop := context.WithCancel(ctx)
-		running := make(chan error, 3)
-		go func() { running <- s.Watch(ctx) }()
-		err := poll.Until(ctx, 20*time.Second, func(ctx context.Context) error {
-			_, put := client.Put(ctx, "/during", "x")
-			if ready := s.Ready(ctx); put == nil || ready == nil || !strings.Contains(ready.Error(), "datastore is read-only: only") {
-				return fmt.Errorf("write: %v, ready: %v", put, ready)
-			}
-			return nil
-		})
-		if res, getting := client.Get(ctx, "/before"); getting != nil || len(res.Kvs) != 1 {
-			err = errors.Join(err, fmt.Errorf("read: %+v, %w", res, getting))
-		}
-		// Other servers see the alarm, and do not raise it again.
-		other := maintenance.New(maintenance.Options{Connect: d.Client, LocalURL: d.Endpoint().URLs[0], Etcd: true})
-		go func() { running <- other.Watch(ctx) }()
-		err = errors.Join(err, poll.Until(ctx, 20*time.Second, func(context.Context) error {
-			if !other.Usage().Alarm {
-				return errors.New("the alarm is not visible")
-			}
-			return nil
-		}))
-		free.Store(50 << 30)
-		go func() { running <- s.Maintain(ctx) }()
-		err = errors.Join(err, poll.Until(ctx, time.Minute, func(ctx context.Context) error {
-			_, err := client.Put(ctx, "/after", "x")
-			return err
-		}))
-		stop()
-		return errors.Join(err, <-running, <-running, <-running)
 	}); err != nil {
 		t.Fatal(err)
 	}

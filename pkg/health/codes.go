@@ -15,6 +15,7 @@ const (
 	DataMismatch        Code = "data-mismatch"
 	DatastoreDamaged    Code = "datastore-damaged"
 	DatastoreDiskLow    Code = "datastore-disk-low"
+	DatastoreGrowsFast  Code = "datastore-grows-fast"
 	DatastoreNearQuota  Code = "datastore-near-quota"
 	DatastoreReadOnly   Code = "datastore-read-only"
 	DiskErrors          Code = "disk-errors"
@@ -77,6 +78,7 @@ var defaults = map[Code]Problem{
 	ClockDrift:         {Remedy: "synchronize the clocks of all machines, with chrony or systemd-timesyncd", Severity: Warning},
 	ConfigInvalid:      {Remedy: "correct it; kelp config show prints the settings in effect"},
 	DatastoreDiskLow:   {Remedy: "free some space", Severity: Warning},
+	DatastoreGrowsFast: {Remedy: "stop the program that writes these objects; their metadata.managedFields name it", Severity: Warning},
 	DatastoreNearQuota: {Remedy: "delete objects that you do not need", Severity: Warning},
 	DiskErrors:         {Severity: Warning},
 	DiskFailing:        {Remedy: "replace the disk, then restore a snapshot or join the other servers again"},

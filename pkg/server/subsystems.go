@@ -131,6 +131,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	}
 	s.maintenance = maintenance.New(maintenance.Options{
 		Connect: s.datastore.Client, LocalURL: s.datastore.LocalURL(), Dir: filepath.Dir(paths.Etcd), Etcd: datastore.Kind(cfg) == config.DatastoreEtcd,
+		Room: s.datastore.Room(), Growth: s.datastore.Growth(),
 	})
 	s.documents = state.OpenAt(cfg, s.datastore)
 	s.snapshots = save.NewScheduler(cfg, s.kubeconfig, opts.source.File)

@@ -9,6 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
 
+	"github.com/kelp-project/kelp/pkg/datastore/room"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 )
 
@@ -33,6 +34,8 @@ type Inputs struct {
 	User     []string
 	// ExposeMetrics opens MetricsPort wherever the member serves clients.
 	ExposeMetrics bool
+	// Room keeps room in Dir for a full disk. It can be nil.
+	Room *room.Guard
 }
 
 // TLS are the files of a certificate, and of the CA that verifies the other side.

@@ -60,11 +60,22 @@ func (m *Member) serve(ctx context.Context, in Inputs) error {
 	cfg.ServiceRegister = servers.add
 	cfg.GRPCAdditionalServerOptions = append(cfg.GRPCAdditionalServerOptions,
 		grpc.ChainUnaryInterceptor(recoverRemoved), grpc.ChainStreamInterceptor(watchguard.Intercept))
+	kept := files{dir: in.Dir, snapshotCount: cfg.SnapshotCount}
+	if in.Room != nil {
+		prepareRoom(cfg, in)
+	}
 	etcd, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return startError(in.Dir, err)
 	}
-	defer servers.stop(etcd)
+	if in.Room == nil {
+		defer servers.stop(etcd)
+	} else {
+		defer keepingNextSegment(in.Dir, func() { servers.stop(etcd) })
+		kept.server = etcd.Server
+		release := in.Room.Keep(in.Dir, kept)
+		defer release()
+	}
 	log.G(ctx).WithField("path", in.Dir).Debug("etcd member started")
 	ctx, cancel := context.WithCancel(ctx)
 	var background sync.WaitGroup

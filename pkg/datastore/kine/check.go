@@ -43,11 +43,11 @@ func (e *DamagedError) Hint() string {
 // takes constant time. After a crash SQLite checks the whole file, because only then can the file
 // and its log disagree.
 func checkDatabase(ctx context.Context, file string) error {
-	logSize, err := sizeOf(file + "-wal")
+	logged, err := hasLog(file)
 	if err != nil {
 		return err
 	}
-	if logSize == 0 {
+	if !logged {
 		return Intact(file)
 	}
 	return quickCheck(ctx, file)
@@ -61,8 +61,8 @@ func Intact(file string) error {
 	if err != nil {
 		return err
 	}
-	logSize, err := sizeOf(file + "-wal")
-	if err != nil || logSize > 0 {
+	logged, err := hasLog(file)
+	if err != nil || logged {
 		return err
 	}
 	if size == 0 {
@@ -100,7 +100,7 @@ func checkHeader(file string, size int64) error {
 	return nil
 }
 
-// quickCheck makes SQLite merge the log and read all pages. 1 GiB takes about two seconds, and much
+// quickCheck makes SQLite read the log and all pages. 1 GiB takes about two seconds, and much
 // longer on a slow disk, so only ctx limits it.
 func quickCheck(ctx context.Context, file string) error {
 	db, err := sql.Open(driver(), file)

@@ -11,6 +11,7 @@ import (
 	"github.com/containerd/log"
 	"github.com/k3s-io/kine/pkg/drivers"
 	"github.com/k3s-io/kine/pkg/drivers/generic"
+	"github.com/mattn/go-sqlite3"
 )
 
 // checkpointPages is the length of the write-ahead log at which SQLite merges it into the database:
@@ -24,16 +25,18 @@ const keptLogBytes = 80 << 20
 
 // checkpointRarely gives a dialect connections with checkpointPages, until ctx ends. The data source
 // name has no parameter for this, and a pragma applies to only one connection.
-func checkpointRarely(ctx context.Context, running *sync.WaitGroup, dialect *generic.Generic, cfg *drivers.Config) error {
+func checkpointRarely(ctx context.Context, running *sync.WaitGroup, dialect *generic.Generic, cfg *drivers.Config, f *files) error {
 	if err := dialect.DB.Close(); err != nil {
 		return fmt.Errorf("close connections of kine: %w", err)
 	}
-	db := sql.OpenDB(connector{sqlite: dialect.DB.Driver(), dsn: cfg.DataSourceName})
+	db := sql.OpenDB(connector{sqlite: dialect.DB.Driver(), dsn: cfg.DataSourceName, files: f})
 	db.SetMaxIdleConns(cfg.ConnectionPoolConfig.MaxIdle)
 	db.SetConnMaxIdleTime(cfg.ConnectionPoolConfig.MaxIdleTime)
 	dialect.DB = db
+	f.db = db
 	running.Go(func() {
 		<-ctx.Done()
+		_, _ = db.Exec("PRAGMA wal_checkpoint(PASSIVE)") // if it fails, the writes stay in the log
 		if err := db.Close(); err != nil {
 			log.G(ctx).WithError(err).Error("failed to close database")
 		}
@@ -44,6 +47,7 @@ func checkpointRarely(ctx context.Context, running *sync.WaitGroup, dialect *gen
 type connector struct {
 	sqlite sqldriver.Driver
 	dsn    string
+	files  *files
 }
 
 // Driver implements driver.Connector.
@@ -59,5 +63,9 @@ func (c connector) Connect(ctx context.Context) (sqldriver.Conn, error) {
 	if _, err := conn.(sqldriver.ExecerContext).ExecContext(ctx, pragma, nil); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	return conn, nil
+	following := &connection{SQLiteConn: conn.(*sqlite3.SQLiteConn), files: c.files}
+	if err := following.followChunk(); err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	return following, nil
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/k3s-io/kine/pkg/drivers/generic"
 	"github.com/k3s-io/kine/pkg/tls"
 
+	"github.com/kelp-project/kelp/pkg/datastore/room"
+
 	// Package endpoint would import all drivers, also those of databases that no setting selects.
 	_ "github.com/k3s-io/kine/pkg/drivers/mysql"
 	_ "github.com/k3s-io/kine/pkg/drivers/pgsql"
@@ -30,6 +32,8 @@ type Options struct {
 	Remote *Remote // instead of File
 	File   string  // the SQLite database
 	Socket string  // the unix socket for clients
+	// Room keeps room in File for a full disk. It can be nil.
+	Room *room.Guard
 	// synchronous is SQLite's setting of the same name, by default FULL. Only a benchmark sets it:
 	// NORMAL can lose acknowledged writes on a power failure.
 	synchronous string
@@ -45,6 +49,8 @@ func (o Options) dsn() string {
 		"_stmt_cache_size": {"20"}, // kine's default
 		// VACUUM rewrites the whole file, so shrinker runs it only if that is worth it.
 		"_kine_disable_startup_vacuum": {"1"},
+		// Without this, kine truncates the log at a start, which frees its room.
+		"_kine_disable_compact_wal_checkpoint": {"1"},
 	}
 	return o.File + "?" + params.Encode()
 }

@@ -2,8 +2,11 @@ package kine
 
 import (
 	"context"
+	"database/sql"
 
 	"github.com/k3s-io/kine/pkg/server"
+
+	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // maxGroup is the number of writes in one transaction, at most.
@@ -16,6 +19,7 @@ type groupCommit struct {
 	server.Dialect
 	turn    chan struct{} // held by the writer that commits
 	waiting chan *write
+	files   *files // nil if they keep no room
 }
 
 func newGroupCommit(d server.Dialect) *groupCommit {
@@ -64,18 +68,34 @@ func (g *groupCommit) gather(first *write) []*write {
 // commit finishes all writes of a group. If the group fails, each write gets a transaction of its
 // own: on a disk that is almost full, a small write still fits.
 func (g *groupCommit) commit(ctx context.Context, group []*write) {
-	tx, err := g.BeginTx(ctx, nil)
-	if err != nil {
-		finish(group, err)
-		return
+	err := g.try(ctx, group)
+	isFull := err != nil && health.DiskFault(err.Error()) == health.DiskFull
+	if isFull && g.files != nil && g.files.restartLog(ctx) { // the log cannot grow, but it can be overwritten
+		err = g.try(ctx, group)
 	}
-	if err := commitAll(ctx, tx, group); err == nil || len(group) == 1 {
+	if err == nil || len(group) == 1 {
 		finish(group, err)
 		return
 	}
 	for _, w := range group {
 		g.commit(ctx, []*write{w})
 	}
+}
+
+func (g *groupCommit) try(ctx context.Context, group []*write) error {
+	tx, err := g.Dialect.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	return commitAll(ctx, tx, group)
+}
+
+// BeginTx begins a transaction of a compaction, which kine does not repeat if the log is full.
+func (g *groupCommit) BeginTx(ctx context.Context, opts *sql.TxOptions) (server.Transaction, error) {
+	if g.files != nil {
+		g.files.makeRoom(ctx)
+	}
+	return g.Dialect.BeginTx(ctx, opts)
 }
 
 // commitAll stops at the first error, after which SQLite may have rolled the transaction back.

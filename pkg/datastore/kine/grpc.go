@@ -22,6 +22,9 @@ func newServer(ctx context.Context, o Options) *grpc.Server {
 	if o.Remote != nil {
 		interceptors = append(interceptors, serializeTxns(), correctTxn)
 	}
+	if o.Room != nil {
+		interceptors = append(interceptors, o.Room.Intercept)
+	}
 	interceptors = append(interceptors, logFailedWrite)
 	return grpc.NewServer(
 		grpc.ChainUnaryInterceptor(interceptors...),

@@ -25,6 +25,9 @@ const (
 	shrinkAtStart      = time.Minute
 )
 
+// sizesQuery returns the bytes of all pages of the database, and those of its unused pages.
+const sizesQuery = "SELECT page_count * page_size, freelist_count * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
+
 // shrinker gives the space of a SQLite database back when most of it is unused.
 type shrinker struct {
 	db   *sql.DB
@@ -48,9 +51,8 @@ func worthShrinking(size, unused int64) bool { return unused >= minUnusedBytes &
 
 // shrink rewrites the database in one transaction, so a crash leaves it intact. Reads go on meanwhile.
 func (s shrinker) shrink(ctx context.Context, limit time.Duration) error {
-	const sizes = "SELECT page_count * page_size, freelist_count * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
 	var size, unused int64
-	if err := s.db.QueryRowContext(ctx, sizes).Scan(&size, &unused); err != nil {
+	if err := s.db.QueryRowContext(ctx, sizesQuery).Scan(&size, &unused); err != nil {
 		return fmt.Errorf("get unused space of %s: %w", s.file, err)
 	}
 	if !worthShrinking(size, unused) {

@@ -22,10 +22,13 @@ import (
 const stopGrace = 200 * time.Millisecond
 
 // Store serves a SQLite database, or an external SQL database.
-type Store struct{ opts Options }
+type Store struct {
+	opts  Options
+	files *files
+}
 
 // New returns a store. Run opens it.
-func New(opts Options) *Store { return &Store{opts: opts} }
+func New(opts Options) *Store { return &Store{opts: opts, files: &files{hold: hold{file: opts.File}}} }
 
 // URL returns the endpoint for etcd clients.
 func (s *Store) URL() string { return "unix://" + s.opts.Socket }
@@ -38,6 +41,10 @@ func (s *Store) Run(ctx context.Context) error {
 	}
 	if err := prepare(s.opts); err != nil {
 		return err
+	}
+	if s.opts.Room != nil {
+		s.files.take()
+		defer s.files.release()
 	}
 	if err := checkDatabase(ctx, s.opts.File); err != nil {
 		return err
@@ -76,7 +83,7 @@ func (s *Store) listen(ctx context.Context) (*instance, error) {
 
 // serve opens the database and serves it on the socket in the background.
 func (s *Store) serve(ctx context.Context, l *instance) error {
-	backend, err := s.opts.open(ctx, &l.running)
+	backend, err := s.opts.open(ctx, &l.running, s.files)
 	if err != nil {
 		return err
 	}

@@ -66,35 +66,12 @@ func TestProblems(t *testing.T) {
 		"enough space": {Usage{Size: gb, Quota: 8 * gb, DiskFree: 10 * gb, DiskSize: 100 * gb}, ""},
 		"70 %":         {Usage{Size: 6 * gb, Quota: 8 * gb}, "75 % of its quota"},
 		"alarm":        {Usage{Size: 8 * gb, Quota: 8 * gb, Alarm: true}, "read-only: the database has reached its quota"},
-		"no disk left": {Usage{Size: gb, Quota: 8 * gb, Alarm: true, Voters: 1, DiskFree: 10 * mb, DiskSize: 100 * gb}, "read-only: only 10 MiB left on its disk"},
 		"disk":         {Usage{DiskFree: 100 * mb, DiskSize: 100 * gb}, "only 100 MiB left on the disk of the datastore"},
 		"small disk":   {Usage{DiskFree: 900 * mb, DiskSize: 4 * gb}, ""},
 	} {
 		err := c.u.problem()
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
-		}
-	}
-}
-
-// A single member stops writes before its disk is full. With several members the others continue.
-func TestMustStopWrites(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		u    Usage
-		want bool
-	}{
-		"no space for a log file":   {Usage{Voters: 1, DiskFree: 63 * mb, DiskSize: 100 * gb}, true},
-		"space for a log file":      {Usage{Voters: 1, DiskFree: 65 * mb, DiskSize: 100 * gb}, false},
-		"a small disk":              {Usage{Voters: 1, DiskFree: 30 * mb, DiskSize: 300 * mb}, false},
-		"a small disk that is full": {Usage{Voters: 1, DiskFree: 10 * mb, DiskSize: 300 * mb}, true},
-		"one of three":              {Usage{Voters: 3, DiskFree: mb, DiskSize: 100 * gb}, false},
-		"with a joining server":     {Usage{Voters: 1, Learners: 1, DiskFree: mb, DiskSize: 100 * gb}, false},
-		"not etcd":                  {Usage{DiskFree: mb, DiskSize: 100 * gb}, false},
-		"on another machine":        {Usage{Voters: 1}, false},
-	} {
-		if got := c.u.mustStopWrites(); got != c.want {
-			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
 }

@@ -43,15 +43,6 @@ func (m *Manager) maintain(ctx context.Context, client *clientv3.Client) error {
 	if err != nil {
 		return err
 	}
-	if len(alarms) > 0 && m.opts.Dir != "" {
-		space, err := m.opts.DiskUsage(m.opts.Dir)
-		if err != nil {
-			return err
-		}
-		if space.Free < 2*minDiskFree(space.Total) {
-			return errors.New("not enough free disk space to disarm the etcd NOSPACE alarm")
-		}
-	}
 	if len(alarms) > 0 {
 		log.G(ctx).Warn("datastore is full and rejects writes, compacting")
 		if err := compact(ctx, client); err != nil {

@@ -1,16 +1,19 @@
 package maintenance
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/containerd/log"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/kelp-project/kelp/pkg/datastore/growth"
+	"github.com/kelp-project/kelp/pkg/datastore/room"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -35,8 +38,9 @@ type Options struct {
 	Etcd bool
 	// Dir is a directory on the disk of the database, empty if that is on another machine.
 	Dir string
-	// DiskUsage replaces disk.Measure. The reserve counts as free space, because it is kept for the datastore.
-	DiskUsage func(dir string) (disk.Space, error)
+	// Room and Growth are those of this server's database. Both are nil for a database without them.
+	Room   *room.Guard
+	Growth *growth.Meter
 }
 
 // Manager monitors and maintains a datastore.
@@ -51,9 +55,6 @@ type Manager struct {
 
 // New returns a Manager.
 func New(opts Options) *Manager {
-	if opts.DiskUsage == nil {
-		opts.DiskUsage = disk.Measure
-	}
 	return &Manager{opts: opts, now: time.Now, defragged: map[uint64]time.Time{}}
 }
 
@@ -64,8 +65,19 @@ func (m *Manager) Usage() Usage {
 	return m.usage
 }
 
-// Ready returns an error if the datastore or its disk is nearly full.
-func (m *Manager) Ready(context.Context) error { return m.Usage().problem() }
+// Ready returns an error if the datastore grows fast, rejects writes, or is nearly full. The cause comes first.
+func (m *Manager) Ready(context.Context) error {
+	var growing, rejecting error
+	if m.opts.Growth != nil {
+		if culprit, isFast := m.opts.Growth.Culprit(m.now()); isFast {
+			growing = culprit.Problem()
+		}
+	}
+	if m.opts.Room != nil {
+		rejecting = rejection(m.opts.Room.State())
+	}
+	return errors.Join(growing, cmp.Or(rejecting, m.Usage().problem()))
+}
 
 // Watch checks this server's database and disk until ctx ends.
 func (m *Manager) Watch(ctx context.Context) error {
@@ -108,28 +120,11 @@ func (m *Manager) readUsage(ctx context.Context, client *clientv3.Client) (Usage
 		}
 	}
 	if m.opts.Dir != "" {
-		space, err := m.opts.DiskUsage(m.opts.Dir)
+		space, err := disk.Measure(m.opts.Dir)
 		if err != nil {
 			return Usage{}, err
 		}
 		u.DiskFree, u.DiskSize = space.Free, space.Total
 	}
-	if u.mustStopWrites() && !u.Alarm {
-		if err := raiseAlarm(ctx, client, status.Header.MemberId); err != nil {
-			return u, err
-		}
-		u.Alarm = true
-	}
 	return u, nil
-}
-
-// raiseAlarm makes etcd reject writes before the disk is full. etcd exits when one of its own writes
-// fails.
-func raiseAlarm(ctx context.Context, client *clientv3.Client, member uint64) error {
-	alarm := &etcdserverpb.AlarmRequest{Action: etcdserverpb.AlarmRequest_ACTIVATE, MemberID: member, Alarm: etcdserverpb.AlarmType_NOSPACE}
-	if _, err := etcdserverpb.NewMaintenanceClient(client.ActiveConnection()).Alarm(ctx, alarm); err != nil {
-		return fmt.Errorf("raise etcd NOSPACE alarm: %w", err)
-	}
-	log.G(ctx).Warn("datastore disk is nearly full, rejecting writes until there is free space")
-	return nil
 }

@@ -2,10 +2,12 @@ package maintenance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/kelp-project/kelp/pkg/datastore/room"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -40,20 +42,26 @@ func (u *Usage) countMembers(ctx context.Context, client *clientv3.Client) error
 	return nil
 }
 
-// minDiskFree returns how many bytes of a disk must be free for a single member to accept writes:
-// the size of one file of etcd's log, or 5 % of a small disk.
-func minDiskFree(disk int64) int64 { return min(64<<20, disk/20) }
-
-// mustStopWrites reports whether the disk is so full that etcd could exit at one of the next
-// writes. In a cluster the other members continue instead.
-func (u Usage) mustStopWrites() bool {
-	return u.Voters == 1 && u.Learners == 0 && u.DiskSize > 0 && u.DiskFree < minDiskFree(u.DiskSize)
+// rejection returns the problem of a datastore that rejects writes because of its disk, or nil.
+func rejection(level room.Level, fault health.Code) error {
+	var cause string
+	switch {
+	case level == room.All:
+		return nil
+	case level == room.SmallChanges:
+		cause = "datastore rejects new and large objects: its disk is full; scaling and deleting still work; free up space"
+	case level == room.Deletions:
+		cause = "datastore rejects all writes except deletions: its disk is full; free up space"
+	case fault == health.DiskFull:
+		cause = "writes to the datastore fail: its disk is full; free up space"
+	default:
+		return fault.Wrap(errors.New("writes to the datastore fail: its disk is read-only or reports errors"))
+	}
+	return health.DatastoreReadOnly.Wrap(errors.New(cause))
 }
 
 func (u Usage) problem() error {
 	switch {
-	case u.Alarm && u.Size*100 < u.Quota*disarmPercent:
-		return health.DatastoreReadOnly.Wrap(fmt.Errorf("datastore is read-only: only %s left on its disk; free up space", printable.Size(u.DiskFree)))
 	case u.Alarm:
 		return health.DatastoreReadOnly.Wrap(fmt.Errorf("datastore is read-only: the database has reached its quota (%s of %s); delete objects", printable.Size(u.Size), printable.Size(u.Quota)))
 	case u.Quota > 0 && u.Size*100 >= u.Quota*warnPercent:

@@ -77,6 +77,11 @@
   component: datastore
   node: server-1
   cause: only <400 MiB> left on the disk of the datastore; free up space before writes fail
+- code: datastore-grows-fast
+  object: datastore
+  component: datastore
+  node: server-1
+  cause: 'the datastore grows fast: <281> writes to <configmaps/state> in namespace <shop> have added <134 MiB> in the last 5 minutes'
 - code: datastore-near-quota
   object: datastore
   component: datastore
@@ -86,7 +91,7 @@
   object: datastore
   component: datastore
   node: server-1
-  cause: 'datastore is read-only: only <12 MiB> left on its disk; free up space'
+  cause: 'datastore rejects new and large objects: its disk is full; scaling and deleting still work; free up space'
 - code: datastore-read-only
   object: datastore
   component: datastore
