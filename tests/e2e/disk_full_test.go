@@ -45,7 +45,7 @@ func TestDiskFull(t *testing.T) {
 	for _, dir := range []string{containersDir, logs, db} {
 		s.MustShell(t, "dd if=/dev/zero of="+dir+"/filler bs=4k 2>/dev/null || true")
 	}
-	// The write-ahead log of SQLite may take some megabytes without growing.
+	// The room of the datastore takes some megabytes.
 	acknowledged, rejected := map[string]bool{}, 0
 	for i := 0; i < 200 && rejected < 5; i++ {
 		name := fmt.Sprintf("during-%d", i)
@@ -65,9 +65,9 @@ func TestDiskFull(t *testing.T) {
 	if rejected == 0 {
 		t.Error("20 MB were written to a full disk")
 	}
-	s.AwaitComponentError(t, "datastore-quota", "left on the disk of the datastore")
+	s.AwaitComponentError(t, "datastore-quota", "its disk is full")
 	s.AwaitDiagnosis(t, scenario.Soon, "problem", "datastore directory: the disk of "+db, "is full", "free some space")
-	s.AwaitDiagnosis(t, scenario.Soon, "problem", "kelp: component datastore-quota is degraded", "left on the disk of the datastore")
+	s.AwaitDiagnosis(t, scenario.Soon, "problem", "kelp: component datastore-quota is degraded", "its disk is full")
 	s.CheckError(t, "no space left on device", "snapshot", "save", "--snapshot-dir="+db+"/snapshots")
 	if left := s.MustShell(t, "ls "+db+"/snapshots"); left != "" {
 		t.Errorf("a failed snapshot left the files %q", left)

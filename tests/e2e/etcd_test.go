@@ -44,8 +44,7 @@ func TestServerOnEtcd(t *testing.T) {
 	s.MustStartKelp(t)
 	s.AwaitNoProblem(t, scenario.Soon, "datastore", "warning") // other tests may slow down the disk
 	s.AwaitDeployments(t, "shop", 1, scenario.PodUp)
-	t.Run("on a nearly full disk", func(t *testing.T) { checkNearlyFullEtcdDisk(t, s) })
-	t.Run("on a full disk", func(t *testing.T) { checkFullEtcdDisk(t, s) })
+	t.Run("on a full disk", func(t *testing.T) { checkHostFillsDisk(t, s, scenario.DataDir+"/server/db", func() {}) })
 }
 
 func TestEtcdctlReadsSQLite(t *testing.T) {
@@ -62,60 +61,4 @@ func checkEtcdctl(t *testing.T, s *scenario.Server, commands string) {
 		}
 		return err
 	})
-}
-
-// checkNearlyFullEtcdDisk checks that kelp accepts writes again by itself, although no server can be the
-// leader while it rejects them.
-func checkNearlyFullEtcdDisk(t *testing.T, s *scenario.Server) {
-	s.MustShell(t, "cd "+scenario.DataDir+"/server/db; fallocate -l $(($(df -m --output=avail . | tail -n 1) - 20))M filler")
-	s.AwaitLog(t, scenario.Ready, "datastore disk is nearly full")
-	s.AwaitOutputWithin(t, scenario.Ready, "journalctl -u kelp | sed -n '/disk is nearly full/,$p' | grep -om1 'lost leader lease'", "lost leader lease")
-	freeEtcdDisk(t, s)
-}
-
-// freeEtcdDisk deletes the file that fills the disk, and waits until a write succeeds.
-func freeEtcdDisk(t *testing.T, s *scenario.Server) {
-	t.Helper()
-	s.MustShell(t, "rm "+scenario.DataDir+"/server/db/filler")
-	hosts.Eventually(t, scenario.Ready, "the datastore accepts writes", func(ctx context.Context) error {
-		_, err := s.Shell(ctx, "kelp kubectl create configmap freed && kelp kubectl delete configmap freed")
-		return err
-	})
-}
-
-// checkFullEtcdDisk fills the disk faster than kelp checks it, so that etcd exits. The error says
-// that the disk is full, and no acknowledged write is lost.
-func checkFullEtcdDisk(t *testing.T, s *scenario.Server) {
-	db := scenario.DataDir + "/server/db"
-	// fallocate takes most of the space at once, and dd the rest.
-	fill := "cd " + db + "; fallocate -l 1G filler 2>/dev/null || true; dd if=/dev/zero of=filler bs=64k oflag=append conv=notrunc 2>/dev/null || true"
-	s.MustShell(t, fill)
-	acknowledged := map[string]bool{}
-	for i := 0; s.MustShell(t, "systemctl is-active kelp || true") == "active"; i++ {
-		if i == 300 {
-			t.Fatal("30 MB were written to a full disk")
-		}
-		name := fmt.Sprintf("during-%d", i)
-		r, err := s.Exec(t.Context(), "", hosts.KelpPath, "kubectl", "--request-timeout=5s", "create", "configmap", "--from-literal=a="+strings.Repeat("x", 100_000), name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		acknowledged[name] = r.Code == 0
-		if strings.Contains(r.Stderr, "database space exceeded") {
-			// kelp has noticed the full disk first, and keeps etcd running. Try again.
-			freeEtcdDisk(t, s)
-			s.MustShell(t, fill)
-		}
-	}
-	s.AwaitLog(t, scenario.Soon, "the disk is full: free space")
-	scenario.AwaitPage(t, scenario.Soon, scenario.Env.Lab.Dial, "http://"+s.Address+":8088/") // pods keep running
-	s.MustShell(t, "rm "+db+"/filler; systemctl reset-failed kelp")
-	s.MustStartKelp(t)
-	for name, written := range acknowledged {
-		if written && !s.HasConfigMap(t, name) {
-			t.Errorf("the write of ConfigMap %s was acknowledged, but is lost", name)
-		}
-	}
-	s.MustKubectl(t, "create", "configmap", "after")
-	t.Logf("kelp exited at write %d", len(acknowledged))
 }

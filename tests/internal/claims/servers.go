@@ -15,6 +15,7 @@ var servers = []Claim{
 	{Name: "TestKillLosesNoAcknowledgedWrite", Packages: []string{"pkg/datastore/kine"}},
 	{Name: "TestEtcdctlReadsSQLite", Packages: []string{"pkg/datastore/kine"}},
 	{Name: "TestDiskFull", Packages: []string{"pkg/datastore/kine", "pkg/datastore/maintenance", "pkg/internal/disk", "pkg/internal/disk/diskcall"}},
+	{Name: "TestHostFillsDisk", Packages: []string{"pkg/datastore/room", "pkg/datastore/growth"}},
 	{Name: "TestServerOnEtcd", Packages: []string{"pkg/datastore/etcd", "pkg/datastore/etcdfile", "pkg/datastore/maintenance"}},
 	{Name: "TestExternalDatastores", Packages: []string{"pkg/datastore", "pkg/datastore/kine"}},
 	{
