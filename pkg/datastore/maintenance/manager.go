@@ -58,8 +58,21 @@ func New(opts Options) *Manager {
 	return &Manager{opts: opts, now: time.Now, defragged: map[uint64]time.Time{}}
 }
 
-// Usage returns the result of the last check.
+// Usage returns the result of the last check, and whether writes are rejected now.
 func (m *Manager) Usage() Usage {
+	u := m.lastUsage()
+	u.Alarm = u.Alarm || m.rejection() != nil
+	return u
+}
+
+func (m *Manager) rejection() error {
+	if m.opts.Room == nil {
+		return nil
+	}
+	return rejection(m.opts.Room.State())
+}
+
+func (m *Manager) lastUsage() Usage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.usage
@@ -67,16 +80,13 @@ func (m *Manager) Usage() Usage {
 
 // Ready returns an error if the datastore grows fast, rejects writes, or is nearly full. The cause comes first.
 func (m *Manager) Ready(context.Context) error {
-	var growing, rejecting error
+	var growing error
 	if m.opts.Growth != nil {
 		if culprit, isFast := m.opts.Growth.Culprit(m.now()); isFast {
 			growing = culprit.Problem()
 		}
 	}
-	if m.opts.Room != nil {
-		rejecting = rejection(m.opts.Room.State())
-	}
-	return errors.Join(growing, cmp.Or(rejecting, m.Usage().problem()))
+	return errors.Join(growing, cmp.Or(m.rejection(), m.lastUsage().problem()))
 }
 
 // Watch checks this server's database and disk until ctx ends.

@@ -19,7 +19,7 @@ type Usage struct {
 	Quota    int64 `json:"quota,omitempty"` // bytes, 0 for none
 	DiskFree int64 `json:"diskFree,omitempty"`
 	DiskSize int64 `json:"diskSize,omitempty"`
-	Alarm    bool  `json:"alarm,omitempty"` // etcd rejects writes
+	Alarm    bool  `json:"alarm,omitempty"` // the datastore rejects writes
 
 	HasLeader bool `json:"hasLeader,omitempty"` // of the etcd cluster
 	Voters    int  `json:"voters,omitempty"`    // etcd members with a vote
