@@ -136,12 +136,14 @@ func checkPodFeaturesWithCrun(t *testing.T, s *scenario.Server) {
 	s.MustKubectl(t, "delete", "pods", "users", "sysctl", "privileged", "probed", "way-out", "--timeout=2m")
 }
 
-// checkStreamsOfCommands checks that crun cannot give the host's /dev/null to the user of a pod.
+// checkStreamsOfCommands checks that crun cannot give the host's /dev/null to the user of a pod, and
+// that the first child of a command has the OOM score of its container.
 func checkStreamsOfCommands(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	s.Apply(t, fmt.Sprintf(sleepingPod, "user", "securityContext: {runAsUser: 999, runAsGroup: 999}", ""))
 	awaitRuntime(t, s, "user", "crun")
 	s.AwaitOutput(t, "kelp kubectl exec user -- sh -c 'cat; stat -L -c %F /proc/self/fd/[012]' | xargs", "fifo fifo fifo")
+	s.AwaitOutput(t, "kelp kubectl exec user -- sh -c 'cat /proc/self/oom_score_adj & wait'", "1000")
 	s.AwaitOutput(t, "echo input | kelp kubectl exec -i user -- cat", "input")
 	s.MustShell(t, "script -qec 'kelp kubectl exec -it user -- true' /dev/null")
 	s.AwaitOutput(t, "stat -c %u:%g /dev/null", "0:0")

@@ -14,6 +14,7 @@ import (
 	upstream "github.com/containerd/containerd/v2/pkg/shim"
 	"github.com/containerd/containerd/v2/pkg/shutdown"
 	"github.com/containerd/containerd/v2/plugins"
+	runc "github.com/containerd/go-runc"
 	"github.com/containerd/log"
 	"github.com/containerd/plugin"
 	"github.com/containerd/plugin/registry"
@@ -65,6 +66,7 @@ func newService(ic *plugin.InitContext) (any, error) {
 		return nil, err
 	}
 	s := &service{TTRPCTaskService: tasks, bundles: filepath.Dir(first), group: group(os.Getenv(groupVariable)), exit: exit}
+	runc.Monitor = scoringMonitor{ProcessMonitor: runc.Monitor, containers: &s.containers} // NewTaskService has set it
 	if s.group != "" {
 		debug.SetGCPercent(sharedGCPercent)
 		exit.RegisterCallback(func(context.Context) error {
