@@ -140,7 +140,7 @@ func kubeletInputs(cfg config.Config, host Host, runtime *containerd.Containerd)
 		CgroupDriver: runtime.CgroupDriver(),
 		OOMScoreAdj:  host.OOMScoreAdj,
 		MaxOpenFiles: host.MaxOpenFiles,
-		Memory:       memory.Total(os.DirFS("/")),
+		Memory:       memory.OfNode(os.DirFS("/"), "/"),
 	}
 }
 

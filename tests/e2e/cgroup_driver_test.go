@@ -67,6 +67,7 @@ func TestCgroupDriverOfTheMachine(t *testing.T) {
 	}{
 		{"a server has a site", checkExampleSite},
 		{"an agent joins", checkAgentLimitsPod},
+		{"the processes of pods are limited", checkProcessLimits},
 		{"a backup freezes the pod", checkBackupFreezesPod},
 		{"a shutdown stops the pod", checkShutdownStopsPod},
 		{"pods outlive an upgrade", checkPodsOutliveUpgrade},
@@ -113,6 +114,32 @@ func checkAgentLimitsPod(t *testing.T, s, agent *scenario.Server) {
 		t.Errorf("with cgroup v2: %v, systemd has these scopes of containers: %q", unified, scopes)
 	}
 	t.Log("systemd manages the cgroups of pods:", unified)
+}
+
+// findProcessLimits sets $machine to the limit of the host, $pod to the cgroup of a pod, and $all to that of all pods.
+// The argument is a pattern for the UID of a pod of the class Burstable.
+const findProcessLimits = `cd /sys/fs/cgroup; [ -e cgroup.controllers ] || cd pids
+machine=$(cat /proc/sys/kernel/pid_max /proc/sys/kernel/threads-max pids.max 2>/dev/null | grep -v max | sort -n | head -1)
+all=$(echo kubepods*); pod=$(echo $all/*/*pod%s*)
+`
+
+func checkProcessLimits(t *testing.T, s, agent *scenario.Server) {
+	uid := string(s.AwaitPod(t, "default", "app=site", scenario.PodUp).UID)
+	find := fmt.Sprintf(findProcessLimits, strings.ReplaceAll(uid, "-", "?"))
+	out := agent.MustShell(t, find+"echo $machine $(cat $all/pids.max $pod/pids.max)")
+	var machine, all, pod int
+	if _, err := fmt.Sscan(out, &machine, &all, &pod); err != nil || pod != machine/2 || all <= pod || all > machine-machine/10 {
+		t.Fatalf("the limits of the machine, of all pods and of one pod are %q: %v", out, err)
+	}
+
+	// A pod of an older release has no limit.
+	remove, read := "echo max >$pod/pids.max", "cat $pod/pids.max"
+	if agent.MustShell(t, "stat --file-system --format=%T /sys/fs/cgroup") == "cgroup2fs" {
+		remove = "systemctl set-property --runtime ${pod##*/} TasksMax=infinity"
+		read = `[ "$(cat $pod/pids.max)" = "$(systemctl show --value --property=TasksMax ${pod##*/})" ] || echo differs; ` + read
+	}
+	agent.MustShell(t, find+remove)
+	agent.AwaitOutputWithin(t, scenario.Ready, find+read, fmt.Sprint(pod))
 }
 
 func checkBackupFreezesPod(t *testing.T, s, agent *scenario.Server) {

@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/host/inotify"
+	"github.com/kelp-project/kelp/pkg/internal/memory"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -35,6 +36,7 @@ func observeMachine(proc string) Machine {
 	if files, err := procfs.NewFS(proc); err == nil {
 		info, _ := files.Meminfo() // 0 on an error
 		m.Memory, m.Swap = ptr.Deref(info.MemTotalBytes, 0), ptr.Deref(info.SwapTotalBytes, 0)
+		m.Memory = min(m.Memory, memory.OfNode(os.DirFS(filepath.Dir(proc)), "/"))
 	}
 	var t unix.Timex // without a mode, Adjtimex only reads
 	state, err := unix.Adjtimex(&t)

@@ -3,6 +3,7 @@ package kubelet
 import (
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/google/cadvisor/lib/model"
@@ -46,7 +47,7 @@ func newCAdvisor(ctx context.Context, server *options.KubeletServer) (cadvisor.I
 	if err != nil {
 		return nil, fmt.Errorf("create cAdvisor: %w", err)
 	}
-	return &sampler{Interface: c, now: time.Now}, nil
+	return &sampler{Interface: withMemoryLimit(c, os.DirFS("/"), server), now: time.Now}, nil
 }
 
 // ContainerInfoV2 returns the last samples of a container, or of all below it. Of these, it omits

@@ -54,6 +54,8 @@ type Kubelet struct {
 	rejection rejection // of the Node
 	attempts  attempts
 
+	podProcesses int64 // the default limit of a pod, or 0 if the user has chosen the limit
+
 	mu     sync.Mutex
 	client kubernetes.Interface
 }
@@ -111,6 +113,10 @@ func (k *Kubelet) Run(ctx context.Context, volumes Volumes, stop shutdown.Option
 	}
 	shutdown.Configure(ctx, &server.KubeletConfiguration, usesDefaultShutdown(server, dropIns))
 	effective.ShutdownGracePeriod, effective.ShutdownGracePeriodCriticalPods = server.ShutdownGracePeriod, server.ShutdownGracePeriodCriticalPods
+	podProcesses, err := k.limitProcesses(os.DirFS("/"), server, effective)
+	if err != nil {
+		return err
+	}
 	if err := writeConfiguration(p.KubeletConfig, effective); err != nil {
 		return err
 	}
@@ -139,6 +145,7 @@ func (k *Kubelet) Run(ctx context.Context, volumes Volumes, stop shutdown.Option
 		address = net.JoinHostPort(server.HealthzBindAddress, strconv.Itoa(int(server.HealthzPort)))
 	}
 	k.dropIns = dropIns
+	k.podProcesses = podProcesses
 	k.started = time.Now()
 	k.renewed.Store(false)
 	k.synced.Store(false)

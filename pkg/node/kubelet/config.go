@@ -33,7 +33,7 @@ type Inputs struct {
 	OOMScoreAdj *int32
 	// MaxOpenFiles is the limit of open files if it cannot be raised, otherwise 0.
 	MaxOpenFiles int64
-	// Memory is the memory of the machine in bytes, or 0 if it is unknown.
+	// Memory is the memory of the node in bytes, or 0 if it is unknown.
 	Memory uint64
 	// Registered is called when a deleted Node was registered again. It may be nil.
 	Registered func()

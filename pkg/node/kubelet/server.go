@@ -153,6 +153,8 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, volume
 	}
 	external := &externalIPs{addresses: k.cfg.Node.ExternalIPs}
 	wg.Go(func() { k.reportInputs(ctx, server, external) })
+	guarded := *server // upstream changes its options
+	wg.Go(func() { k.watchProcesses(ctx, &guarded, k.podProcesses) })
 	if server.CloudProvider != "external" { // otherwise that sets the addresses
 		deps.KubeClient, deps.HeartbeatClient = external.client(deps.KubeClient), external.client(deps.HeartbeatClient)
 	}
