@@ -153,7 +153,8 @@ func (r remoteCall) result(ctx context.Context) (remote.Result, error) {
 	defer cancel()
 	for {
 		result, err := r.client.Run(ctx, r.request)
-		if result.Status == 0 && !errors.Is(err, remote.ErrUnavailable) {
+		mayEnd := errors.Is(err, remote.ErrUnavailable) || errors.Is(err, remote.ErrNotRun)
+		if result.Status == 0 && !mayEnd {
 			return result, err
 		}
 		if poll.Pause(waiting, watchInterval); waiting.Err() != nil {

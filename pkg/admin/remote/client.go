@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +26,11 @@ var (
 	ErrUnsupported = errors.New("the server runs an older version of kelp, or none")
 )
 
-// ErrUnavailable marks the errors of Run that can end by themselves.
-var ErrUnavailable = errors.New("the API server is unavailable")
+// Errors of Run that can end by themselves.
+var (
+	ErrUnavailable = errors.New("the API server is unavailable")
+	ErrNotRun      = errors.New("the API server responds, but could not run the command")
+)
 
 // Client runs commands with the credentials of a user.
 type Client struct {
@@ -87,8 +91,10 @@ func (c Client) Run(ctx context.Context, r Request) (Result, error) {
 
 func explain(err error, r Request) error {
 	status := 0
+	wasNotRun := false
 	if response, ok := errors.AsType[*peer.StatusError](err); ok {
 		status = response.Status
+		wasNotRun = status == http.StatusServiceUnavailable && bytes.HasPrefix(response.Body, []byte(failurePrefix))
 	}
 	switch {
 	case status == http.StatusUnauthorized:
@@ -97,6 +103,8 @@ func explain(err error, r Request) error {
 		return hint.Wrap(ErrForbidden, "use sudo on a server, the administrator's kubeconfig, or a ClusterRole with the verb post for "+r.Path())
 	case errors.Is(err, peer.ErrUnsupported):
 		return hint.Wrap(ErrUnsupported, "check the context of the kubeconfig, or use sudo on a server")
+	case wasNotRun:
+		return hint.Wrap(fmt.Errorf("%w: %w", ErrNotRun, err), "kubectl needs no process on the server; look for the cause with: kubectl get events -A")
 	case errors.Is(err, peer.ErrUnreachable), status >= http.StatusTooManyRequests:
 		return hint.Wrap(fmt.Errorf("%w: %w", ErrUnavailable, err), "to find out why, use sudo on a server: sudo kelp doctor")
 	}

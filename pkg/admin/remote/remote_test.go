@@ -77,7 +77,7 @@ func TestServerRunsOnlyOfferedCommandsAndOptions(t *testing.T) {
 
 func TestIncompleteOutputIsNoResult(t *testing.T) {
 	got, err := clientOf(t, serverWith(t, "echo good; kill -9 $$")).Run(t.Context(), Request{Command: "doctor"})
-	if err == nil || got.Stdout != "" {
+	if !errors.Is(err, ErrNotRun) || errors.Is(err, ErrUnavailable) || got.Stdout != "" {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -25,6 +26,8 @@ const (
 	maxRunning = 2
 	// runTimeout includes the wait for other commands. The API server ends a request after a minute.
 	runTimeout = 50 * time.Second
+	// failurePrefix begins the response if a command could not be run. No error of the API server begins so.
+	failurePrefix = "server "
 )
 
 // Server runs each command in a child process. The API server must have authorized the request.
@@ -55,7 +58,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	result, err := s.run(r.Context(), args, append(env, userEnvironment(r.Context())))
 	if err != nil {
-		http.Error(w, fmt.Sprintf("server %s: %v", s.node, err), http.StatusServiceUnavailable)
+		http.Error(w, fmt.Sprintf("%s%s: %v", failurePrefix, s.node, err), http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -92,6 +95,9 @@ func (s *Server) run(ctx context.Context, args, env []string) (Result, error) {
 	err = child.RunExpendable(cmd)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() {
 		err = nil
+	}
+	if errors.Is(err, syscall.EAGAIN) {
+		err = fmt.Errorf("the machine has no processes left: %w", err)
 	}
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("the command did not finish in %s", runTimeout)
