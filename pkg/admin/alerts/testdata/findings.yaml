@@ -1156,6 +1156,36 @@
   - kelp kubectl -n shop get events --sort-by=.lastTimestamp
 - level: warning
   subject: pods
+  text: Deployment shop/web has lost a pod
+  cause: node server-1 evicted it for lack of <memory>
+  next:
+  - solve the shortage of the node first
+- level: problem
+  subject: pods
+  text: Deployment shop/web is at or near its limit of processes
+  cause: 'pod web-0: it uses 1500 processes and threads, and the limit of the pod is 1500'
+  next:
+  - find out why it starts so many; if it needs them, set podPidsLimit of the kubelet, and replace the pod
+- level: problem
+  subject: pods
+  text: 'node server-1 ran out of memory: Deployment shop/web used <1.0 GiB>'
+  cause: the kubelet evicted pod shop/web-0 80s ago
+  next:
+  - let it use less, give it resources.limits.memory, or add memory
+- level: problem
+  subject: pods
+  text: 'node server-1 ran out of memory: Deployment shop/web probably used the most'
+  cause: the kernel killed a container of pod shop/web-0 80s ago
+  next:
+  - let it use less, give it resources.limits.memory, or add memory
+- level: problem
+  subject: pods
+  text: 'node server-1 ran out of processes: Deployment shop/web used the most'
+  cause: 'pod web-0: it used 1400 of the 2250 processes and threads that the node has for all pods; kelp has stopped its largest container, and limited the pod to 700'
+  next:
+  - find out why it starts so many; if it needs them, set podPidsLimit of the kubelet, and replace the pod
+- level: warning
+  subject: pods
   text: HorizontalPodAutoscaler shop/web does not scale
   cause: <missing request for cpu in container app>
   next:

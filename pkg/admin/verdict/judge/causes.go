@@ -18,7 +18,7 @@ var needsOfSubjects = map[string][]finding.Fact{
 // Nest moves each problem that follows from another one into the effects of that one. Problems with effects
 // come first.
 func Nest(e evidence.Evidence, findings []finding.Finding) []finding.Finding {
-	list := control.WithoutFalseDiskSpeed(e, slices.Clone(findings))
+	list := linkShortages(e, control.WithoutFalseDiskSpeed(e, slices.Clone(findings)))
 	for i, f := range list {
 		if f.Level == finding.Problem {
 			list[i] = f.Follows(needsOfSubjects[f.Subject]...)

@@ -85,10 +85,11 @@ func sendsHeartbeats(e evidence.Evidence, n *corev1.Node) bool {
 var pressures = []struct {
 	condition corev1.NodeConditionType
 	command   string
+	resource  finding.Resource
 }{
-	{corev1.NodeDiskPressure, "df -h"},
-	{corev1.NodeMemoryPressure, "kelp kubectl top pods -A --sort-by=memory"},
-	{corev1.NodePIDPressure, "ps -eLf | wc -l"},
+	{corev1.NodeDiskPressure, "df -h", finding.Space},
+	{corev1.NodeMemoryPressure, "kelp kubectl top pods -A --sort-by=memory", finding.Memory},
+	{corev1.NodePIDPressure, "ps -eLf | wc -l", finding.Processes},
 }
 
 func checkNode(e evidence.Evidence, n *corev1.Node) []finding.Finding {
@@ -116,7 +117,8 @@ func checkNode(e evidence.Evidence, n *corev1.Node) []finding.Finding {
 			if p.condition == corev1.NodeDiskPressure {
 				f.Next = append(f.Next, suggest.Deleting("to delete all images that no container uses, also those that are in no registry", suggest.On(n.Name, "kelp crictl rmi --prune")))
 			}
-			list = append(list, f)
+			lacks := finding.Lacks(n.Name, p.resource) // another finding that shows it says more
+			list = append(list, f.Shows(lacks).Follows(lacks))
 		}
 	}
 	if n.Spec.Unschedulable && !machines.IsScaledDown(n) {

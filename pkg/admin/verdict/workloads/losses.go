@@ -15,10 +15,14 @@ import (
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
+// solveShortage is the advice for a workload that a node has evicted. It may use very little.
+const solveShortage = "solve the shortage of the node first"
+
 // lostPod is a pod that was evicted, preempted, or rejected by its node.
 type lostPod struct {
 	series
-	name string
+	namespace, name string
+	node            string // that has evicted or rejected it
 	// workload is empty if the pod is gone.
 	workload string
 }
@@ -35,7 +39,7 @@ func lostPods(e evidence.Evidence) map[string][]lostPod {
 		if at := lastChange(p); ruleOf[p.Status.Reason].treatment == endsPod && e.Now.Sub(at) < maxHistory {
 			seen[p.UID] = true
 			once := series{count: 1, first: at, last: at, reason: p.Status.Reason, message: p.Status.Message}
-			lost[p.Namespace] = append(lost[p.Namespace], lostPod{once, p.Name, workloads[p.UID]})
+			lost[p.Namespace] = append(lost[p.Namespace], lostPod{once, p.Namespace, p.Name, p.Spec.NodeName, workloads[p.UID]})
 		}
 	}
 	for i := range e.Cluster.Events {
@@ -45,7 +49,7 @@ func lostPods(e evidence.Evidence) map[string][]lostPod {
 			seen[about.UID] = true
 			once := seriesOf(v)
 			once.count = 1
-			lost[v.Namespace] = append(lost[v.Namespace], lostPod{once, about.Name, workloads[about.UID]})
+			lost[v.Namespace] = append(lost[v.Namespace], lostPod{once, v.Namespace, about.Name, v.Source.Host, workloads[about.UID]})
 		}
 	}
 	return lost
@@ -69,6 +73,23 @@ func later(a, b time.Time) time.Time {
 // stem returns a name without its last part, which its controller has generated.
 func stem(name string) string { return name[:max(0, strings.LastIndexByte(name, '-'))] }
 
+// owner returns the workload of the pod. If the pod is gone, its name tells that, or stands for it.
+func (l lostPod) owner(e evidence.Evidence) string {
+	if l.workload != "" {
+		return l.workload
+	}
+	for _, w := range List(e.Cluster) {
+		name := stem(l.name)
+		if w.Kind == "Deployment" {
+			name = stem(name)
+		}
+		if w.Namespace == l.namespace && w.Name == name {
+			return w.String()
+		}
+	}
+	return "Pod " + l.namespace + "/" + l.name
+}
+
 // countsFor reports whether the pod was one of a workload. That of a former ReplicaSet does not count,
 // because the template may have been corrected.
 func (l lostPod) countsFor(w Workload) bool {
@@ -84,9 +105,13 @@ func (l lostPod) countsFor(w Workload) bool {
 // judgeHistory adds what keeps happening to a workload, whose present pods may all be ready.
 func (v *Judged) judgeHistory(e evidence.Evidence, w Workload, lost []lostPod) {
 	var s series
+	var needs []finding.Fact
 	for _, l := range lost {
 		if l.countsFor(w) {
 			s = s.plus(l.series)
+			if l.last.Equal(s.last) {
+				needs = shortagesIn(l.node, l.message)
+			}
 		}
 	}
 	isOneIncident := s.count <= int(w.Wanted) && s.span() < minSpan
@@ -95,6 +120,10 @@ func (v *Judged) judgeHistory(e evidence.Evidence, w Workload, lost []lostPod) {
 		text := w.String() + " keeps losing its pods"
 		look := suggest.Kubectl(w, "get", "events", "--sort-by=.lastTimestamp")
 		v.finding = finding.NewProblem(finding.SubjectPods, text+" ("+s.describe(e.Now)+")", s.reason+": "+strings.TrimSpace(s.message), ruleOf[s.reason].before(look)...)
+		if len(needs) > 0 {
+			v.finding.Next = []string{solveShortage, look}
+			v.finding = v.finding.Follows(needs...)
+		}
 		v.markUnstable(text + ": " + s.reason)
 	case slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return keepsRestarting(e, p) }):
 		v.markUnstable("a container of " + w.String() + " keeps restarting")

@@ -21,14 +21,10 @@ func memoryCause(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, k
 	const findUser = "see what uses the memory, then set limits or add memory: kelp kubectl top pods -A --sort-by=memory"
 	limit, ofPod := memoryLimit(p, s)
 	ofNode := "OOMKilled: node " + p.Spec.NodeName + " ran out of memory for pods"
-	beyondNode := slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool {
-		has := n.Status.Allocatable.Memory()
-		return n.Name == p.Spec.NodeName && !has.IsZero() && has.Cmp(*limit) < 0
-	})
 	switch {
 	case limit.IsZero():
 		return ofNode + "; the container has no limit", findUser
-	case beyondNode:
+	case exceedsNode(e, p, limit):
 		return ofNode + "; the limit of " + limit.String() + " is more than the node has for them", findUser
 	case nodeLackedMemory(e, p.Spec.NodeName, killed):
 		return ofNode + " at that time, so the container may have been below the limit of " + limit.String(), findUser
@@ -44,6 +40,14 @@ func memoryCause(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, k
 	}
 	// No event tells when all pods together reach the memory that the node has for them.
 	return cause + ", unless node " + p.Spec.NodeName + " ran out of memory for pods", "if the node has memory to spare, " + next
+}
+
+// exceedsNode reports whether a limit is more than the node of a pod has for all pods.
+func exceedsNode(e evidence.Evidence, p *corev1.Pod, limit *resource.Quantity) bool {
+	return slices.ContainsFunc(e.Cluster.Nodes, func(n corev1.Node) bool {
+		has := n.Status.Allocatable.Memory()
+		return n.Name == p.Spec.NodeName && !has.IsZero() && has.Cmp(*limit) < 0
+	})
 }
 
 // limitsFit reports whether the limits of the pods on a node keep them from using up its memory.

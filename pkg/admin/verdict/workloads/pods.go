@@ -48,7 +48,8 @@ func CheckPods(e evidence.Evidence) []finding.Finding {
 	checkReferences(e, &g)
 	checkAutoscalers(e, &g)
 	checkRecurring(e, &g)
-	list := g.Findings()
+	culprits := checkShortages(e, &g)
+	list := append(culprits, g.Findings()...)
 	if e.Lacks("pods") || slices.ContainsFunc(list, finding.Finding.NeedsAttention) {
 		return list
 	}
@@ -83,7 +84,8 @@ func checkPod(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string) {
 	if kind == "" { // the call would copy the evidence to the heap for each healthy pod
 		return f, kind
 	}
-	return withMissingObject(e, p, f, kind)
+	f, kind = withMissingObject(e, p, f, kind)
+	return f.Follows(needsRoom(e, p, f, kind)...), kind
 }
 
 // checkState is like checkPod, but knows only what the status and the events of the pod say.
