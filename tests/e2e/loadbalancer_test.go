@@ -105,10 +105,13 @@ func TestLoadBalancerPortConflicts(t *testing.T) {
 		s.MustShell(t, "systemctl stop listen-9098")
 		awaitIngress(t, s, "second", s.Address)
 		awaitConflict(t, s, "second", "")
-		listen(t, s, 9098) // the Service keeps its port
 		s.Apply(t, fmt.Sprintf(loadBalancerService, "third", 9097))
 		awaitIngress(t, s, "third", s.Address)
-		awaitIngress(t, s, "second", s.Address)
+		s.Apply(t, fmt.Sprintf(loadBalancerService, "second", 9098)) // keeps the record of the wait
+		listen(t, s, 9097)
+		listen(t, s, 9098)
+		awaitIngress(t, s, "second", "")       // it had to wait
+		awaitIngress(t, s, "third", s.Address) // it had its port first
 	})
 	t.Run("address of a node among externalIPs", func(t *testing.T) {
 		_, err := s.Kubectl(t.Context(), "-n", "ports", "patch", "service", "api", "-p", `{"spec":{"externalIPs":["`+s.Address+`"]}}`)

@@ -28,8 +28,8 @@ import (
 const (
 	// batchPeriod is how long changes are collected, such as those of a rollout.
 	batchPeriod = 100 * time.Millisecond
-	// retryInterval is the time between attempts for a Service that waits for a port. There is no
-	// event when a process closes a port.
+	// retryInterval is the time between attempts for a Service that waits or has waited for a port.
+	// There is no event when a process opens or closes a port.
 	retryInterval = 10 * time.Second
 )
 

@@ -165,10 +165,11 @@ func TestConflictIsReportedOnceAndResolved(t *testing.T) {
 			t.Errorf("second sync: waiting %v, writes %v", waiting, writes)
 		}
 		w.taken = 23
-		if waiting, writes := w.syncOnce(t); waiting || strings.Join(writes, ",") != "update services" {
+		if waiting, writes := w.syncOnce(t); !waiting || strings.Join(writes, ",") != "update services" {
 			t.Errorf("with the port free: waiting %v, writes %v", waiting, writes)
 		}
-		if status := w.service(t, "web").Status; len(status.Conditions) > 0 || len(status.LoadBalancer.Ingress) != 1 {
+		status = w.service(t, "web").Status
+		if meta.IsStatusConditionTrue(status.Conditions, corev1.LoadBalancerPortsError) || len(status.LoadBalancer.Ingress) != 1 {
 			t.Errorf("status with the port free %+v", status)
 		}
 	})

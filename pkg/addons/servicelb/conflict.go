@@ -118,6 +118,7 @@ func statusOf(s *corev1.Service, d decision) (status corev1.ServiceStatus, newCo
 	}
 	setIgnoredRequest(&status, d.ignored)
 	setReserved(&status, d.reserved)
+	setWaited(&status, d.waited)
 	text, reason := d.message(), reasonTaken
 	switch {
 	case d.unserved:

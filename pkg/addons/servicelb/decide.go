@@ -36,6 +36,8 @@ type view struct {
 	// reports contains the ports in use by node. A Service gets no address of a node without a
 	// report.
 	reports map[string]inUse
+	// listening contains the ports of the reports on which processes listen.
+	listening map[string][]Port
 	// settled contains the addresses of Services that have those of all these nodes.
 	settled map[*corev1.Service][]string
 }
@@ -46,6 +48,7 @@ type decision struct {
 	conflicts []conflict
 	unknown   []string // nodes without a report
 	unserved  bool     // the conflict is that its address can be on a node without its pods
+	waited    waits    // also those of earlier decisions
 
 	refused  []netip.Addr // addresses of the pool that it requests, and does not get because of the conflicts
 	reserved []netip.Addr // addresses of the pool that it had before the conflicts, and gets back after them
@@ -54,9 +57,9 @@ type decision struct {
 	sharesPorts bool // the conflicts are with Services that have the same value of OwnAddress
 }
 
-// decide assigns addresses to Services. A Service keeps its addresses and ports. Of the others, the
-// oldest Service has priority. A Service that cannot have its ports on the nodes gets an address of
-// the pool.
+// decide assigns addresses to Services. A Service keeps its addresses and ports, unless a process listens
+// on a port for which it had to wait. Of the others, the oldest Service has priority. A Service that
+// cannot have its ports on the nodes gets an address of the pool.
 func decide(v view) map[*corev1.Service]decision {
 	ranks := make(map[*corev1.Service]int, len(v.services))
 	for _, s := range v.services {
@@ -99,6 +102,7 @@ func decide(v view) map[*corev1.Service]decision {
 	}
 	for s, d := range decisions {
 		d.ignored = more.whyIgnored(s)
+		d.waited = v.waitsAfter(s, d.conflicts)
 		if len(d.addresses) == 0 && len(d.conflicts) > 0 {
 			d.reserved = more.owned(s)
 		}
@@ -152,12 +156,17 @@ func (v view) place(s *corev1.Service) decision {
 	var d decision
 	var kept, free []netip.Addr
 	taken, current := map[netip.Addr]bool{}, currentAddresses(s)
+	waited := waitsOf(s)
 	for _, n := range v.nodesFor(s) {
 		conflicts, known := v.conflictsOn(n.Name, s)
+		yields := v.yields(waited, n.Name)
+		if !known && waited.anyOn(n.Name) {
+			d.unknown = append(d.unknown, n.Name) // the Service keeps its addresses until the node responds
+		}
 		for _, address := range addressesOf(n, s.Spec.IPFamilies) {
 			switch {
 			case v.inPool(address): // the Service would count as one with an address of its own
-			case current[address]:
+			case current[address] && !yields:
 				kept = append(kept, address)
 			case !known:
 				d.unknown = append(d.unknown, n.Name)

@@ -13,6 +13,9 @@
 //   - those of processes on a node, which the node reports (Listeners)
 //   - host ports of pods, on their node
 //
+// The exception is a port for which the Service had to wait on a node. The condition kelp.io/WaitedForPorts
+// records it, and the Service gives the addresses of that node back while a process listens on the port.
+//
 // If a port is in use on all nodes, the Service gets an address of network.loadBalancerAddresses. A
 // Service can also request one of them, see pool. For those in a subnet of the nodes, the controller
 // selects the candidates of package floating, by the Service that had the address first.

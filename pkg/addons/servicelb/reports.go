@@ -46,9 +46,15 @@ type reports struct {
 	last    map[string]report // by node
 }
 
+// usage contains the ports in use on a node.
+type usage struct {
+	users     inUse
+	listening []Port // those of processes, also if a pod has the same host port
+}
+
 type report struct {
 	asked  bool          // whether a request is under way
-	ports  inUse         // nil if the node did not respond
+	ports  *usage        // nil if the node did not respond
 	due    time.Time     // of the next request
 	pause  time.Duration // after the last failed request
 	pauses func() time.Duration
@@ -56,7 +62,7 @@ type report struct {
 
 // of returns the ports in use by node, without nodes that do not respond. Awaited contains those that
 // may still do so. Their requests go on until ctx is done.
-func (r *reports) of(ctx context.Context, nodes []string) (found map[string]inUse, awaited map[string]bool) {
+func (r *reports) of(ctx context.Context, nodes []string) (found map[string]usage, awaited map[string]bool) {
 	due := r.due(nodes)
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	r.running.Go(func() {
@@ -67,12 +73,12 @@ func (r *reports) of(ctx context.Context, nodes []string) (found map[string]inUs
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	found, awaited = map[string]inUse{}, map[string]bool{}
+	found, awaited = map[string]usage{}, map[string]bool{}
 	for _, node := range nodes {
 		if have := r.last[node]; have.asked {
 			awaited[node] = true
 		} else if have.ports != nil {
-			found[node] = have.ports
+			found[node] = *have.ports
 		}
 	}
 	return found, awaited
@@ -125,7 +131,7 @@ func (r *reports) ask(ctx context.Context, nodes []string, isLate func() bool) {
 }
 
 // next returns the report after a request.
-func (r report) next(ports inUse, err error, maxAge time.Duration) report {
+func (r report) next(ports *usage, err error, maxAge time.Duration) report {
 	if err == nil {
 		return report{ports: ports, due: time.Now().Add(maxAge)}
 	}
@@ -137,7 +143,7 @@ func (r report) next(ports inUse, err error, maxAge time.Duration) report {
 }
 
 // request returns the ports in use on a node.
-func (r *reports) request(ctx context.Context, node string) (inUse, error) {
+func (r *reports) request(ctx context.Context, node string) (*usage, error) {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	text, err := r.client.Do(ctx, http.MethodGet, ServerPath+url.PathEscape(node))
@@ -155,5 +161,5 @@ func (r *reports) request(ctx context.Context, node string) (inUse, error) {
 	for _, p := range ports {
 		found.add(p, "a process")
 	}
-	return found, nil
+	return &usage{users: found, listening: ports}, nil
 }

@@ -32,8 +32,8 @@ func (s *settled) check(nodes []*corev1.Node) {
 	}
 }
 
-// complete reports whether a Service waits for nothing.
-func (d decision) complete() bool { return len(d.conflicts)+len(d.unknown) == 0 }
+// complete reports whether a Service waits for nothing, and no process can take a port back from it.
+func (d decision) complete() bool { return len(d.conflicts)+len(d.unknown)+len(d.waited) == 0 }
 
 // has reports whether the status of a Service is known to be that of a decision.
 func (s settled) has(service *corev1.Service, d decision) bool {

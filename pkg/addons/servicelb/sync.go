@@ -19,7 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
 )
 
-// sync updates the status of all Services. It reports whether a Service waits for a port.
+// sync updates the status of all Services. It reports whether a Service waits or has waited for a port.
 func (c *Controller) sync(ctx context.Context) (waiting bool, err error) {
 	v, err := c.view()
 	if err != nil {
@@ -30,7 +30,12 @@ func (c *Controller) sync(ctx context.Context) (waiting bool, err error) {
 	decisions := decide(v)
 	var awaited map[string]bool
 	if nodes := unknown(decisions); len(nodes) > 0 {
-		v.reports, awaited = c.reports.of(ctx, nodes)
+		var found map[string]usage
+		found, awaited = c.reports.of(ctx, nodes)
+		v.reports, v.listening = map[string]inUse{}, map[string][]Port{}
+		for node, u := range found {
+			v.reports[node], v.listening[node] = u.users, u.listening
+		}
 		decisions = decide(v)
 	}
 	problems := []error{c.announce(ctx, v, decisions)}
@@ -55,8 +60,8 @@ func (c *Controller) sync(ctx context.Context) (waiting bool, err error) {
 	return waiting, errors.Join(problems...)
 }
 
-// unknown returns the nodes whose ports in use must be known for a decision. It is empty if there
-// is no new Service.
+// unknown returns the nodes whose ports in use must be known for a decision. It is empty if no
+// Service is new or has waited.
 func unknown(decisions map[*corev1.Service]decision) []string {
 	var nodes []string
 	for _, d := range decisions {
