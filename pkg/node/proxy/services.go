@@ -34,6 +34,7 @@ func (s *steering) OnServiceUpdate(old, now *corev1.Service) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.followAddresses(s.objects[nameOf(now)], now)
+	s.followConflict(s.objects[nameOf(now)], now)
 	s.objects[nameOf(now)] = now
 	s.Provider.OnServiceUpdate(old, now)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/utils/ptr"
@@ -36,7 +37,7 @@ type stale struct {
 	hidden sets.Set[netip.Addr]
 	// gone are the TCP ports of pods that will not return.
 	gone sets.Set[netip.AddrPort]
-	// udp has the endpoints for the UDP ports at new addresses of Services. Flows to others are stale.
+	// udp has the endpoints for the UDP ports at new and released addresses of Services. Flows to others are stale.
 	udp map[netip.AddrPort]sets.Set[netip.Addr]
 }
 
@@ -101,17 +102,38 @@ func (s *steering) followAddresses(old, now *corev1.Service) {
 	}
 }
 
+// followConflict notes the UDP ports that a Service has given back to a process of the host. A client that
+// keeps sending from one port, as WireGuard does, would otherwise reach the pod forever.
+func (s *steering) followConflict(old, now *corev1.Service) {
+	if !meta.IsStatusConditionTrue(now.Status.Conditions, corev1.LoadBalancerPortsError) {
+		return
+	}
+	kept := addressesOf(now)
+	for _, address := range addressesOf(old) {
+		for _, port := range old.Spec.Ports {
+			if port.Protocol == corev1.ProtocolUDP && !slices.Contains(kept, address) {
+				s.released.Insert(netip.AddrPortFrom(address, uint16(port.Port)))
+				s.sweeper.start()
+			}
+		}
+	}
+}
+
 // stale returns what a sweep removes. After the last one of a series, it forgets what has changed.
 func (s *steering) stale(last bool) stale {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	found := stale{hidden: s.hidden(), gone: maps.Clone(s.gone), udp: map[netip.AddrPort]sets.Set[netip.Addr]{}}
+	for port := range s.released {
+		found.udp[port] = sets.New(port.Addr()) // the host itself
+	}
 	for name := range s.addressed {
 		s.addUDP(found.udp, name)
 	}
 	if last {
 		clear(s.gone)
 		clear(s.addressed)
+		clear(s.released)
 	}
 	return found
 }

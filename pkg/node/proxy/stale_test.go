@@ -97,6 +97,41 @@ func TestUDPFlowToNewAddressOfServiceMustLeadToEndpoint(t *testing.T) {
 	}
 }
 
+func TestUDPFlowToReleasedAddressMustLeadToHost(t *testing.T) {
+	t.Parallel()
+	for _, conflict := range []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionFalse} {
+		s := newSteering(passedSlices{endpoints: map[string]int{}})
+		before := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "dns"}}
+		before.Spec.Ports = []corev1.ServicePort{{Protocol: corev1.ProtocolUDP, Port: 53}}
+		before.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}, {IP: "192.0.2.2"}}
+		s.OnServiceAdd(before)
+		after := before.DeepCopy()
+		after.Status.LoadBalancer.Ingress = after.Status.LoadBalancer.Ingress[1:]
+		after.Status.Conditions = []metav1.Condition{{Type: corev1.LoadBalancerPortsError, Status: conflict}}
+		s.OnServiceUpdate(before, after)
+		f := filter{stale: s.stale(true)}
+		for _, c := range []struct {
+			address, endpoint string
+			removed           bool
+		}{
+			{"192.0.2.1", "10.42.0.2", conflict == metav1.ConditionTrue},
+			{"192.0.2.1", "192.0.2.1", false},
+			{"192.0.2.2", "10.42.0.2", false},
+		} {
+			flow := &netlink.ConntrackFlow{
+				Forward: netlink.IPTuple{Protocol: syscall.IPPROTO_UDP, DstIP: net.ParseIP(c.address), DstPort: 53},
+				Reverse: netlink.IPTuple{SrcIP: net.ParseIP(c.endpoint)},
+			}
+			if got := f.MatchConntrackFlow(flow); got != c.removed {
+				t.Errorf("conflict %s: the flow through %s to %s is removed: %t", conflict, c.address, c.endpoint, got)
+			}
+		}
+		if left := s.stale(true); !left.empty() {
+			t.Errorf("after the last sweep, %v is stale", left)
+		}
+	}
+}
+
 func TestIdleClientOfPodThatIsGoneGetsReset(t *testing.T) {
 	if !nettest.Isolate(t, "nft", "ip") {
 		return

@@ -36,6 +36,7 @@ type steering struct {
 	gone      sets.Set[netip.AddrPort]       // until the end of a series of sweeps
 	reset     sets.Set[netip.AddrPort]       // those that were gone, until the avoided nodes change
 	addressed sets.Set[types.NamespacedName] // Services with a new address, until the end of a series
+	released  sets.Set[netip.AddrPort]       // UDP ports that Services have lost in a conflict, until the end of a series
 }
 
 // slice is an EndpointSlice as the API has it, and as it was passed on.
@@ -53,6 +54,7 @@ func newSteering(rules upstream.Provider) *steering {
 		Provider: rules, services: map[types.NamespacedName][]*slice{}, objects: map[types.NamespacedName]*corev1.Service{}, pods: podIndex{},
 		sweeper: sweeper{changed: wakeup.New()}, doubts: map[types.NamespacedName]map[netip.AddrPort]doubt{},
 		gone: sets.New[netip.AddrPort](), reset: sets.New[netip.AddrPort](), addressed: sets.New[types.NamespacedName](),
+		released: sets.New[netip.AddrPort](),
 	}
 }
 
