@@ -65,7 +65,7 @@ func (n *Network) run(ctx context.Context) error {
 		return err
 	}
 	noteUplink(ext.IfaceName)
-	applySettings(ctx, procSys, settings(n.cfg, ext.IfaceName))
+	applySettings(ctx, procSys, settings(procSys, n.cfg, ext.IfaceName))
 	if n.in.NFTables { // without nft there are no network policies to protect
 		if err := dropForged(ctx); err != nil {
 			return err
@@ -104,8 +104,9 @@ func (n *Network) forwardPackets(ctx context.Context, conf *subnet.Config, ext *
 	if n.in.NFTables {
 		wg.Go(func() { restoreHostPorts(ctx, n.cfg.Paths().CNIBin, reserved) })
 	}
-	wg.Go(func() { repeatSettings(ctx, procSys, settings(n.cfg, ext.IfaceName)) })
-	wg.Go(func() { restoreSettings(ctx, procSys, settings(n.cfg, ext.IfaceName)) })
+	wanted := func() []setting { return settings(procSys, n.cfg, ext.IfaceName) }
+	wg.Go(func() { repeatSettings(ctx, procSys, wanted) })
+	wg.Go(func() { restoreSettings(ctx, procSys, wanted) })
 	return n.runFlannel(ctx, conf, ext, func(mtu int) error {
 		defer n.ready.Set(nil)
 		node.MTU = min(node.MTU, mtu)

@@ -102,9 +102,10 @@ func TestSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	applySettings(t.Context(), root, settings(dualStack(), "eth0"))
+	wanted := settings(root, dualStack(), "eth0")
+	applySettings(t.Context(), root, wanted)
 	got := map[string]string{}
-	for _, s := range settings(dualStack(), "eth0") {
+	for _, s := range wanted {
 		if text, err := os.ReadFile(filepath.Join(root, s.path)); err == nil {
 			got[s.path] = string(text)
 		}

@@ -157,8 +157,8 @@ func TestForwardingIsRestored(t *testing.T) {
 	if !nettest.Isolate(t, "nft") {
 		return
 	}
-	wanted := settings(dualStack(), "lo")
-	applySettings(t.Context(), procSys, wanted)
+	wanted := func() []setting { return settings(procSys, dualStack(), "lo") }
+	applySettings(t.Context(), procSys, wanted())
 	ctx, cancel := withStop(t)
 	var wg sync.WaitGroup
 	defer wg.Wait()

@@ -30,8 +30,8 @@ type setting struct {
 	optional bool // it does not exist if the kernel module is not loaded
 }
 
-// settings returns the kernel settings for the address families of the cluster.
-func settings(cfg config.Config, link string) []setting {
+// settings returns the kernel settings for the address families of the cluster and the current interfaces.
+func settings(root string, cfg config.Config, link string) []setting {
 	var out []setting
 	for _, c := range cfg.Network.ClusterCIDRs {
 		if c.Addr().Is4() {
@@ -43,10 +43,8 @@ func settings(cfg config.Config, link string) []setting {
 				setting{path: "net/ipv4/ip_forward", value: "1"})
 			continue
 		}
-		out = append(out,
-			// With forwarding, the host accepts router advertisements only if this is 2.
-			setting{path: "net/ipv6/conf/" + link + "/accept_ra", value: "2", optional: true},
-			setting{path: "net/ipv6/conf/all/forwarding", value: "1"})
+		out = append(out, advertisementSettings(root, link)...)
+		out = append(out, setting{path: ipv6Conf + "all/forwarding", value: "1"})
 	}
 	return out
 }
@@ -63,14 +61,21 @@ func applySettings(ctx context.Context, root string, wanted []setting) {
 }
 
 // restoreSettings applies the settings again when another program changed forwarding for all
-// interfaces, until ctx ends.
-func restoreSettings(ctx context.Context, root string, wanted []setting) {
+// interfaces, and when an interface appears or comes up, until ctx ends.
+func restoreSettings(ctx context.Context, root string, wanted func() []setting) {
 	const header, interfaceIndex, allInterfaces = 4, 1, -1 // linux/netconf.h
-	groups := []uint{unix.RTNLGRP_IPV4_NETCONF, unix.RTNLGRP_IPV6_NETCONF}
+	groups := []uint{unix.RTNLGRP_IPV4_NETCONF, unix.RTNLGRP_IPV6_NETCONF, unix.RTNLGRP_LINK}
 	err := netevents.Watch(ctx, unix.NETLINK_ROUTE, groups, func(m syscall.NetlinkMessage) {
+		switch m.Header.Type {
+		case unix.RTM_NEWLINK:
+			writeSettings(root, wanted())
+			return
+		case unix.RTM_DELLINK:
+			return
+		}
 		index := netevents.Attribute(m, header, interfaceIndex)
 		if m.Header.Type == netevents.Lost || len(index) == 4 && int32(binary.NativeEndian.Uint32(index)) == allInterfaces {
-			applySettings(ctx, root, wanted)
+			applySettings(ctx, root, wanted())
 		}
 	})
 	if err != nil {
@@ -80,13 +85,18 @@ func restoreSettings(ctx context.Context, root string, wanted []setting) {
 
 // repeatSettings applies the settings each minute, until ctx ends. The kernel does not announce a change of
 // send_redirects or accept_ra.
-func repeatSettings(ctx context.Context, root string, wanted []setting) {
+func repeatSettings(ctx context.Context, root string, wanted func() []setting) {
 	_ = poll.Loop{Every: time.Minute}.Run(ctx, func(context.Context) error { // ends with ctx
-		for _, s := range wanted {
-			_ = writeSetting(filepath.Join(root, s.path), s.value) // the start has logged those that fail
-		}
+		writeSettings(root, wanted())
 		return nil
 	})
+}
+
+// writeSettings is applySettings without warnings.
+func writeSettings(root string, wanted []setting) {
+	for _, s := range wanted {
+		_ = writeSetting(filepath.Join(root, s.path), s.value) // the start has logged those that fail
+	}
 }
 
 func writeSetting(path, value string) error {
