@@ -2,6 +2,7 @@ package kubelet
 
 import (
 	"io/fs"
+	"net/netip"
 	"testing"
 )
 
@@ -29,6 +30,25 @@ func TestResolvConfHasServersThatPodsReach(t *testing.T) {
 			return nil, fs.ErrNotExist
 		}, dualStack().Node.IPs)
 		if string(got) != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestResolvConfLacksServersOfOtherFamilies(t *testing.T) {
+	t.Parallel()
+	const four, six = "nameserver 192.0.2.1\n", "nameserver 2001:db8::1\nnameserver 2001:db8::2\nnameserver 2001:db8::3\n"
+	ipv4, ipv6 := netip.MustParsePrefix("10.42.0.0/16"), netip.MustParsePrefix("fd42::/56")
+	for name, c := range map[string]struct {
+		pods       []netip.Prefix
+		host, want string
+	}{
+		"IPv4":            {[]netip.Prefix{ipv4}, six + four + "search lan\n", "search lan\n" + four},
+		"IPv6":            {[]netip.Prefix{ipv6}, four + six, six},
+		"dual-stack":      {[]netip.Prefix{ipv4, ipv6}, six + four, six + four},
+		"no other server": {[]netip.Prefix{ipv4}, six, six},
+	} {
+		if got := string(inFamilies([]byte(c.host), c.pods)); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

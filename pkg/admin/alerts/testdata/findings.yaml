@@ -523,7 +523,7 @@
 - level: warning
   subject: dns
   text: 'the host resolves names outside the cluster, but pods do not: <server misbehaving>'
-  cause: CoreDNS gets no response from the servers in /run/kelp/resolv.conf of its node; pods cannot reach a server on a loopback address
+  cause: CoreDNS gets no response from the servers in /run/kelp/resolv.conf of its node; pods reach no loopback address and no other IP family
   next:
   - let the DNS cache of the host also listen on the address of the node, or add another server to /etc/resolv.conf
   - kelp kubectl -n kube-system logs deploy/coredns

@@ -9,7 +9,7 @@ import (
 
 func outsideDNSFinding(e evidence.Evidence) finding.Finding {
 	return finding.NewWarning(finding.SubjectDNS, "the host resolves names outside the cluster, but pods do not: "+e.DNS.OutsideErr,
-		"CoreDNS gets no response from the servers in /run/kelp/resolv.conf of its node; pods cannot reach a server on a loopback address",
+		"CoreDNS gets no response from the servers in /run/kelp/resolv.conf of its node; pods reach no loopback address and no other IP family",
 		"let the DNS cache of the host also listen on the address of the node, or add another server to /etc/resolv.conf", dnsLogs(coreDNS(e.Cluster)))
 }
 
