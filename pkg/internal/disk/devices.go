@@ -65,8 +65,14 @@ func mountOf(dir string) *mountinfo.Info {
 }
 
 // linkOf returns the link in sysfs to the device of a mount. The device number of btrfs is that of no disk.
+// Each dataset of ZFS has a number of its own, so a path that cannot exist stands for its pool.
 func linkOf(m *mountinfo.Info) string {
 	const byNumber = "/sys/dev/block/%d:%d"
+	if m.FSType == "zfs" {
+		dataset, _, _ := strings.Cut(m.Source, "@")
+		pool, _, _ := strings.Cut(dataset, "/")
+		return "/dev/zfs/" + pool
+	}
 	if m.FSType != "btrfs" {
 		return fmt.Sprintf(byNumber, m.Major, m.Minor)
 	}

@@ -3,8 +3,22 @@ package disk
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+
+	"github.com/moby/sys/mountinfo"
 )
+
+func TestDatasetsOfZFSShareTheirPool(t *testing.T) {
+	t.Parallel()
+	data := devicesBeneath(linkOf(&mountinfo.Info{FSType: "zfs", Source: "rpool/ROOT/debian", Minor: 30}))
+	for source, want := range map[string]bool{"rpool/backups": true, "rpool": true, "rpool@monday": true, "rpool2/backups": false, "tank/rpool": false} {
+		devices := devicesBeneath(linkOf(&mountinfo.Info{FSType: "zfs", Source: source, Minor: 31}))
+		if got := slices.Equal(devices, data); got != want {
+			t.Errorf("%s is on %v, and the data on %v", source, devices, data)
+		}
+	}
+}
 
 func TestLogicalVolumeAndPartitionShareTheirDisk(t *testing.T) {
 	t.Parallel()

@@ -1,7 +1,7 @@
 package disk
 
 // SharesSpace reports whether writes to one directory take free space from another, or would if both were created.
-// Unlike Same, it also recognizes the subvolumes of one btrfs.
+// Unlike Same, it also recognizes the subvolumes of one btrfs and the datasets of one ZFS pool.
 func SharesSpace(a, b string) bool {
 	if Same(a, b) {
 		return true
