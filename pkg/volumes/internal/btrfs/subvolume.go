@@ -78,6 +78,9 @@ func Clone(ctx context.Context, dir, path string) error {
 	if err := Create(ctx, path); err != nil {
 		return err
 	}
+	if err := prepareClone(ctx, dir, path); err != nil {
+		return fmt.Errorf("copy attributes of %s: %w", dir, err)
+	}
 	_, err := child.Output(ctx, "cp", "-a", "--reflink=auto", dir+"/.", path)
 	return err
 }
