@@ -23,7 +23,10 @@ func TestUnitsDifferOnlyInRole(t *testing.T) {
 	if agent != read("kelp-agent.service") {
 		t.Error("kelp-agent.service and kelp.service differ in more than the role: change both")
 	}
-	for _, must := range []string{"Type=notify", "Delegate=yes", "KillMode=process", "OOMPolicy=continue", "Restart=always", "WatchdogSec=", "Wants=network-online.target"} {
+	for _, must := range []string{
+		"Type=notify", "Delegate=yes", "KillMode=process", "OOMPolicy=continue", "ManagedOOMPreference=omit",
+		"Restart=always", "WatchdogSec=", "Wants=network-online.target",
+	} {
 		if !strings.Contains(agent, "\n"+must) {
 			t.Errorf("the units have no %s", must)
 		}

@@ -36,7 +36,7 @@ elif [ -n "$before" ]; then
 else
 	cat <<END
 kelp is installed but not started.
-  To start a server:  systemctl start kelp
+  To start a server:  systemctl enable --now kelp
   To start an agent:  set the server's address and a token in /etc/kelp/config.yaml, then run
                       systemctl disable kelp; systemctl enable --now kelp-agent
 END

@@ -65,7 +65,7 @@ func installRPM(t *testing.T, s *scenario.Server, web *scenario.FileServer, befo
 	const rpm = "rpm --dbpath=/run/rpm --force-debian --nodeps "
 	const state = "systemctl is-enabled kelp || true; systemctl is-active kelp || true; systemctl is-enabled kelp-agent || true; readlink /usr/bin/ctr; kelp --version | head -n1 | cut -d' ' -f2"
 	want := "enabled\ninactive\ndisabled\nkelp\n" + web.Version
-	if out := s.MustShell(t, rpm+"-i /run/kelp.rpm"); !strings.Contains(out, "systemctl start kelp") {
+	if out := s.MustShell(t, rpm+"-i /run/kelp.rpm"); !strings.Contains(out, "systemctl enable --now kelp\n") {
 		t.Errorf("rpm -i printed %s", out)
 	}
 	if got := s.MustShell(t, state); got != want {
