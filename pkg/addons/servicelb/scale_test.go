@@ -69,7 +69,7 @@ func TestUnresponsiveNodesAreAskedLessOften(t *testing.T) {
 				r = next
 			}
 		}
-		if r = r.next(inUse{}, nil, reportAge); r.pause != 0 {
+		if r = r.next(&usage{}, nil, reportAge); r.pause != 0 {
 			t.Error("the pause remains after a response")
 		}
 	})
