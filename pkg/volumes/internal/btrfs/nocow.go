@@ -16,12 +16,8 @@ const (
 	compression   = 0x00000404 // FS_COMPR_FL and FS_NOCOMP_FL, which exclude noCopyOnWrite
 )
 
-// largeFile is the size from which a file does not rely on inheriting its attribute. The mount option
-// nodatacow overrides that of the directory.
-const largeFile = 1 << 20
-
 // prepareClone creates the directories of a tree in an empty directory, with their attribute noCopyOnWrite. It
-// also creates the files that may not inherit theirs, without data. btrfs shares no blocks between files that differ
+// also creates the files that would not inherit theirs, without data. btrfs shares no blocks between files that differ
 // in this attribute, which only an empty file can change, and cp does not copy it.
 func prepareClone(ctx context.Context, from, to string) error {
 	from = filepath.Clean(from)
@@ -36,7 +32,7 @@ func prepareClone(ctx context.Context, from, to string) error {
 		if !entry.IsDir() && !entry.Type().IsRegular() {
 			return nil
 		}
-		inPlace, size, err := writesInPlace(path)
+		inPlace, err := writesInPlace(path)
 		if err != nil {
 			return err
 		}
@@ -47,7 +43,7 @@ func prepareClone(ctx context.Context, from, to string) error {
 				inherited[path] = true
 			}
 			err = os.MkdirAll(target, 0o700)
-		case inPlace != inherited[filepath.Dir(path)] || size >= largeFile:
+		case inPlace != inherited[filepath.Dir(path)]:
 			err = os.WriteFile(target, nil, 0o600)
 		default:
 			return nil
@@ -59,22 +55,18 @@ func prepareClone(ctx context.Context, from, to string) error {
 	})
 }
 
-// writesInPlace reports whether a file or directory has the attribute noCopyOnWrite, and returns its size.
-func writesInPlace(path string) (inPlace bool, size int64, err error) {
+// writesInPlace reports whether a file or directory has the attribute noCopyOnWrite.
+func writesInPlace(path string) (bool, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
-		return false, 0, err
+		return false, err
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return false, 0, err
-	}
 	flags, err := unix.IoctlGetUint32(int(f.Fd()), unix.FS_IOC_GETFLAGS)
 	if errors.Is(err, unix.ENOTTY) { // the empty directory that a snapshot has in place of a subvolume
-		return false, 0, nil
+		return false, nil
 	}
-	return flags&noCopyOnWrite != 0, info.Size(), err
+	return flags&noCopyOnWrite != 0, err
 }
 
 // setInPlace sets or removes the attribute noCopyOnWrite of a directory or an empty file.

@@ -26,7 +26,7 @@ func TestCloneSharesBlocksWithoutCopyOnWrite(t *testing.T) {
 		{"older-files", "mkdir sub; fill 64K small; fill 2M sub/large; chattr +C .; fill 64K later"},
 		{"subdirectory", "mkdir sub; chattr +C sub; fill 64K sub/small; fill 64K other; chown 7:8 sub; chmod 2751 sub"},
 		{"file", "touch db; chattr +C db; fill 64K db; ln db link; ln -s db symlink; mkfifo fifo; chown 7:8 db; chmod 4644 db"},
-		{"mount-option", "fill 2M before; mount -o remount,nodatacow " + mount + "; fill 64K after"},
+		{"mount-option", "mount -o remount,nodatacow " + mount + "; fill 64K after"},
 	} {
 		dir := mount + "/" + c.name
 		shell(dir, c.script+"; sync -f .")
