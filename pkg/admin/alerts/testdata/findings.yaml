@@ -1549,6 +1549,11 @@
   text: this command requires root
   next:
   - use sudo
+- level: problem
+  subject: security modules
+  text: the AppArmor profile of this container does not let runc change the kernel settings of pods, so no pod can start
+  next:
+  - on the host of the container, upgrade to lxc-pve 6.0.5-2 or Incus 6.19, or correct the profile; then restart the container
 - level: warning
   subject: security modules
   text: 'AppArmor is enabled, but apparmor_parser is missing: containers run without a profile'
