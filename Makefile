@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories patches run test test-changed test-full test-night test-release test-year year-calendar test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-crun test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale bench-doctor lint generate golden clean help
+.PHONY: check-hosts deps deps-test deps-e2e build dist publish sign-list advisories patches run test test-changed test-full test-night test-release test-year year-calendar test-quick test-unit test-unit-all test-race test-fuzz test-main test-e2e test-chaos test-careless test-sequences test-soak test-hosts test-vm test-cgroup2 test-arm64 test-upgrades test-publish test-addons test-crun test-debian13 conformance-etcd lab picture screenshot gateway-conformance conformance critest bench bench-scale bench-doctor lint generate golden clean help
 
 # All builds use the same flags and share the build cache. The tags exclude libc resolvers and
 # SQLite extensions, so that the binary is static, and request traces of gRPC, which make small
@@ -137,6 +137,11 @@ changed-main: check-hosts deps-test build
 
 test-chaos: check-hosts deps-e2e build ## run a random sequence of faults on a cluster; set SEED, STEPS and FAULTS
 	KELP_CHAOS_SEED=$(SEED) KELP_CHAOS_STEPS=$(STEPS) KELP_CHAOS_FAULTS=$(FAULTS) go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestChaos$$'
+
+# With KELP_BIN it builds no kelp, so that several seeds can run side by side.
+test-careless: check-hosts deps-e2e $(if $(KELP_BIN),,build) ## make the mistakes of a careless user in a random order; set SEED, SERVERS=3 and KELP_BIN; for some steps: STEPS=names
+	KELP_CARELESS_SEED='$(SEED)' KELP_CARELESS_SERVERS='$(if $(filter file,$(origin SERVERS)),,$(SERVERS))' KELP_CARELESS_STEPS='$(STEPS)' \
+	go test -C tests/e2e $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=2h -v -run='^TestCarelessUser$$'
 
 test-year: check-hosts deps-e2e build ## rehearse a year without a login on three servers and an agent; set SEED; for some steps: STEPS=names
 	@export KELP_YEAR_SEED='$(SEED)' KELP_YEAR_STEPS='$(STEPS)'; \

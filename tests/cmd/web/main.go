@@ -10,6 +10,7 @@
 //	                   its certificate
 //	web echo           repeats the lines of standard input
 //	web eat MEGABYTES  allocates this much memory and waits
+//	web leak MEGABYTES allocates 50 MB each second until it has this much, and waits
 package main
 
 import (
@@ -56,6 +57,8 @@ func run(args []string) error {
 		return lines.Err()
 	case "eat":
 		return eat(operand)
+	case "leak":
+		return leak(operand)
 	}
 	return fmt.Errorf("unknown command %q", command)
 }

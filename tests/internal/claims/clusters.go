@@ -51,4 +51,10 @@ var clusters = []Claim{
 		Files:   []string{"tests/internal/faults"},
 		Command: "make test-chaos",
 	},
+	{
+		Name:     "TestCarelessUser",
+		Packages: []string{"pkg/admin/lost", "pkg/backup/deletions", "pkg/host/disks", "pkg/node/limits", "pkg/volumes/copies", "pkg/volumes/node"},
+		Files:    []string{"tests/internal/hosts/limits.go", "tests/internal/pgtest/failures.go", "tests/cmd/web/leak.go"},
+		Command:  "make test-careless",
+	},
 }

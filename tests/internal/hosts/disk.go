@@ -94,9 +94,15 @@ func (h *Host) startNspawn(log *os.File) error {
 	if unified() {
 		version = "1"
 	}
-	mountDisk := ""
+	mountDisk, disk, dirs := "", h.dir, onDisk
 	if h.LoopDisk {
 		mountDisk = mountLoopDisk
+	}
+	if h.Limits != nil {
+		mountDisk, disk, dirs = mountSmallDisk, h.smallDisk(), onSmallDisk
+		if err := h.limitCgroup(""); err != nil {
+			return err
+		}
 	}
 	script := joinCgroups + `exec nsenter --net=/run/netns/"$LAB" unshare -m sh -euc '
 ` + mountDisk + `mount -t overlay overlay -o "lowerdir=$ROOT,upperdir=$DISK/upper,workdir=$DISK/work" "$DISK/root"
@@ -106,8 +112,8 @@ exec systemd-nspawn "$@"' sh "$@"`
 		"--capability=all", "--system-call-filter=@known", "--register=no", "--keep-unit", "--link-journal=no",
 		"--network-bridge=" + bridge, "--bind=/dev/kmsg", "--console=pipe", "--timezone=off", "--resolv-conf=off",
 	}
-	for dir, path := range onDisk {
-		args = append(args, "--bind="+filepath.Join(h.dir, dir)+":"+path)
+	for dir, path := range dirs {
+		args = append(args, "--bind="+filepath.Join(disk, dir)+":"+path)
 	}
 	for path, machine := range h.Bind {
 		args = append(args, "--bind-ro="+machine+":"+path)

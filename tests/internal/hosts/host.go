@@ -30,6 +30,8 @@ type Spec struct {
 	IPv4Only bool
 	// LoopDisk puts all files of the host on a loop device, so that PowerCycle loses what was not synced.
 	LoopDisk bool
+	// Limits make the host a small machine, if they are set. They exclude LoopDisk.
+	Limits *Limits
 }
 
 // Host is one booted host. Its methods are safe for concurrent use.
@@ -95,6 +97,11 @@ func (h *Host) boot(ctx context.Context) error {
 	}
 	if h.LoopDisk {
 		if err := h.createLoopDisk(ctx); err != nil {
+			return err
+		}
+	}
+	if h.Limits != nil {
+		if err := h.createSmallDisk(ctx); err != nil {
 			return err
 		}
 	}
@@ -190,6 +197,9 @@ func (h *Host) AwaitBoot(ctx context.Context, after int) error {
 		default:
 		}
 		if err := h.findLeader(after); err != nil {
+			return err
+		}
+		if err := h.showLimits(); err != nil {
 			return err
 		}
 		state, err := h.Run(ctx, "systemctl", "is-system-running")

@@ -96,7 +96,7 @@ func (h *Host) CopyIn(ctx context.Context, machine, path string) error {
 	for dir, mounted := range onDisk {
 		if rest, ok := strings.CutPrefix(path, mounted+"/"); ok {
 			to := filepath.Join(h.dir, dir, rest)
-			if h.LoopDisk {
+			if h.hasLoopDevice() {
 				to = h.inside(path)
 			}
 			if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {

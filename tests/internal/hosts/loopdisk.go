@@ -26,6 +26,8 @@ const (
 const mountLoopDisk = `mount -o loop,noinit_itable "$DISK/disk" "$DISK"
 `
 
+func (h *Host) hasLoopDevice() bool { return h.LoopDisk || h.Limits != nil }
+
 // loopFile returns the file behind the loop device.
 func (h *Host) loopFile() string { return filepath.Join(h.dir, "disk") }
 
@@ -91,7 +93,7 @@ func (h *Host) loopDevice(ctx context.Context) (string, error) {
 
 // awaitLoopRelease waits until the kernel has released the loop device of a host without processes.
 func (h *Host) awaitLoopRelease(ctx context.Context) error {
-	if !h.LoopDisk {
+	if !h.hasLoopDevice() {
 		return nil
 	}
 	return until(ctx, func(ctx context.Context) error {

@@ -75,9 +75,15 @@ func (p Postgres) Exec(ctx context.Context, server *hosts.Host, command ...strin
 	return server.Kubectl(ctx, append([]string{"exec", p.Name + "-0", "--"}, command...)...)
 }
 
+// CreateTable is the statement that creates the table of a Writer.
+const CreateTable = "create table if not exists rows(id bigint primary key, filler text)"
+
+// ListIDs is a script for the pod of a database. It checks the files, and prints the IDs of the rows.
+const ListIDs = "pg_amcheck --install-missing --heapallindexed; psql -Atc 'select id from rows'"
+
 // Prepare creates the table of a Writer, and returns the address of the Service.
 func (p Postgres) Prepare(ctx context.Context, server *hosts.Host) (string, error) {
-	if _, err := p.Exec(ctx, server, "psql", "-c", "create table if not exists rows(id bigint primary key, filler text)"); err != nil {
+	if _, err := p.Exec(ctx, server, "psql", "-c", CreateTable); err != nil {
 		return "", err
 	}
 	return server.Kubectl(ctx, "get", "service", p.Name, "-o", "jsonpath={.spec.clusterIP}")
@@ -85,7 +91,7 @@ func (p Postgres) Prepare(ctx context.Context, server *hosts.Host) (string, erro
 
 // IDs checks the files of the database, and returns the IDs of its rows.
 func (p Postgres) IDs(ctx context.Context, server *hosts.Host) (sets.Set[string], error) {
-	out, err := p.Exec(ctx, server, "sh", "-ec", "pg_amcheck --install-missing --heapallindexed; psql -Atc 'select id from rows'")
+	out, err := p.Exec(ctx, server, "sh", "-ec", ListIDs)
 	return sets.New(strings.Fields(out)...), err
 }
 

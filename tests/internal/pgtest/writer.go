@@ -59,6 +59,10 @@ type Client struct {
 	Interval    time.Duration
 	// Timeout limits each query. With 0, a connection to a dead pod waits until something resets it.
 	Timeout time.Duration
+	// Database is the name of the database, if it is not postgres.
+	Database string
+	// Reconnect opens a connection for each row, for which the server must start a process.
+	Reconnect bool
 }
 
 // Writer records the rows of its clients. Its zero value has none.
@@ -66,8 +70,9 @@ type Writer struct {
 	running sync.WaitGroup
 	lastID  atomic.Int64
 
-	mu   sync.Mutex
-	rows Rows
+	mu       sync.Mutex
+	rows     Rows
+	failures []Failure
 }
 
 // Add starts a client, which writes until ctx is done.
@@ -77,8 +82,14 @@ func (w *Writer) Add(ctx context.Context, c Client) error {
 		return err
 	}
 	settings.DialFunc = c.From.Dial
+	settings.Database = cmp.Or(c.Database, settings.Database)
+	idle := c.Connections
+	if c.Reconnect {
+		idle = 0
+		settings.ConnectTimeout = c.Timeout
+	}
 	pool := stdlib.OpenDB(*settings)
-	pool.SetMaxIdleConns(c.Connections)
+	pool.SetMaxIdleConns(idle)
 	context.AfterFunc(ctx, func() { _ = pool.Close() })
 	for range c.Connections {
 		w.running.Go(func() {
@@ -96,11 +107,14 @@ func (w *Writer) write(ctx context.Context, pool *sql.DB, timeout time.Duration)
 	const insert = `insert into rows values ($1, repeat(md5(random()::text), 8))
 		returning id::text, current_setting('cluster_name'), pg_postmaster_start_time(), clock_timestamp()`
 	var r Row
-	if err := pool.QueryRowContext(ctx, insert, w.lastID.Add(1)).Scan(&r.ID, &r.Node, &r.Started, &r.Written); err != nil {
-		return // only acknowledged rows count
-	}
+	sent := time.Now()
+	err := pool.QueryRowContext(ctx, insert, w.lastID.Add(1)).Scan(&r.ID, &r.Node, &r.Started, &r.Written)
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if err != nil {
+		w.failures = append(w.failures, Failure{Sent: sent, Err: err})
+		return
+	}
 	w.rows = append(w.rows, r)
 }
 
