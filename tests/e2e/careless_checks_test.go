@@ -105,8 +105,8 @@ func (c *careless) checkNeverEmpty(t *testing.T) {
 }
 
 // checkRows fails the test if the files of the database are damaged, two servers have used them at once,
-// or a confirmed row is missing. If the data was destroyed, that applies only to the rows in the snapshot.
-func (c *careless) checkRows(t *testing.T, dataDestroyed bool) {
+// or a confirmed row is missing. If the data was destroyed, that applies only to the rows in the last backup.
+func (c *careless) checkRows(t *testing.T) {
 	t.Helper()
 	rows := c.writer.Rows()
 	if err := rows.CheckOneWriter(); err != nil {
@@ -114,21 +114,21 @@ func (c *careless) checkRows(t *testing.T, dataDestroyed bool) {
 	}
 	stored := sets.New(strings.Fields(c.inDatabase(t, pgtest.ListIDs))...)
 	lost := rows.Without(stored).Without(c.forgiven)
-	if dataDestroyed {
-		unsaved := lost.Since(c.saved)
+	if !c.lastBackup.IsZero() {
+		unsaved := lost.Since(c.lastBackup)
 		for _, row := range unsaved {
 			c.forgiven.Insert(row.ID)
 		}
-		c.log(t, "    %d rows since the backup are gone", len(unsaved))
+		c.log(t, "    %d rows since the backup of %s are gone", len(unsaved), c.lastBackup.Local().Format(time.TimeOnly))
 	}
 	if lost = lost.Without(c.forgiven); len(lost) > 0 {
-		t.Errorf("%d of %d confirmed rows are lost, which were written from %s to %s; the snapshot began at %s", len(lost), len(rows),
-			lost[0].Written.Local().Format(time.TimeOnly), lost[len(lost)-1].Written.Local().Format(time.TimeOnly), c.saved.Format(time.TimeOnly))
+		t.Errorf("%d of %d confirmed rows are lost, which were written from %s to %s", len(lost), len(rows),
+			lost[0].Written.Local().Format(time.TimeOnly), lost[len(lost)-1].Written.Local().Format(time.TimeOnly))
 	}
 }
 
-// refusalsSince returns the requests to the site and the database that have failed since a time. It only
-// counts those that timed out, as they do on a busy machine: a lack of space or processes gives an error.
+// refusalsSince returns the errors of the requests to the site and the database since a time. Timeouts are
+// counted apart, because a busy machine causes them. A lack of space or processes gives other errors.
 func (c *careless) refusalsSince(since time.Time) (refusals []error, timeouts int) {
 	note := func(what string, sent time.Time, err error) {
 		var network net.Error

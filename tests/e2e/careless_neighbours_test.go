@@ -37,7 +37,7 @@ var (
 	}
 	fillsInodes = badNeighbour{
 		name: "fills-inodes", hasClaim: true, culprit: culprit{code: "volume-fills-disk", object: "other/fills-inodes"},
-		script: `trap exit TERM; for i in $(seq 500); do cd $(mktemp -d -p /data) && touch $(seq 200); sleep 0.2; done`,
+		script: `trap exit TERM; for i in $(seq 250); do cd $(mktemp -d -p /data) && touch $(seq 200); sleep 0.2; done`,
 	}
 	// A shell exits if it cannot fork, so a subshell does that.
 	startsProcesses = badNeighbour{

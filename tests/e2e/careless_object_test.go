@@ -19,8 +19,8 @@ import (
 const (
 	rewrittenName = "rewritten"
 	rewrittenSize = 500_000
-	// maxRewrites is the client's own bound.
-	maxRewrites = 600
+	// The user looks after minRewrites, and maxRewrites is the client's own bound.
+	minRewrites, maxRewrites = 120, 600
 )
 
 // rewriteObject lets a client rewrite a large ConfigMap up to five times a second, until the user deletes that.
@@ -41,9 +41,9 @@ func (c *careless) rewriteObject(t *testing.T) {
 			}
 		}
 	})
-	w.await(t, "the client has rewritten its object 100 times", func(context.Context) error {
-		if n := rewrites.Load(); n < 100 {
-			return fmt.Errorf("the API has accepted %d writes", n)
+	w.await(t, "the client keeps rewriting its object", func(context.Context) error {
+		if n := rewrites.Load(); n < minRewrites {
+			return fmt.Errorf("the API has accepted %d of %d writes", n, minRewrites)
 		}
 		return nil
 	})

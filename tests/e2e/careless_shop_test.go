@@ -15,7 +15,7 @@ import (
 )
 
 // smallMachine is the size of each server.
-var smallMachine = hosts.Limits{Disk: 3 << 30, Inodes: 65536, Memory: 2 << 30, Processes: 3000}
+var smallMachine = hosts.Limits{Disk: 3 << 30, Inodes: 32768, Memory: 2 << 30, Processes: 3000}
 
 // carelessDatabase has no strategy, no limit, no probe and no annotation. It takes the node that it prefers.
 const carelessDatabase = `
@@ -40,7 +40,7 @@ spec:
       - name: postgres
         image: ` + pgtest.Image + `
         envFrom: [{secretRef: {name: db}}]
-        env: [{name: PGUSER, value: postgres}, {name: PGDATABASE, value: shop}, {name: POSTGRES_INITDB_ARGS, value: --data-checksums}]
+        env: [{name: PGUSER, value: postgres}, {name: PGDATABASE, value: shop}, {name: POSTGRES_INITDB_ARGS, value: --data-checksums --no-sync}]
         volumeMounts: [{name: data, mountPath: /var/lib/postgresql/data}]
       volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
 ---

@@ -4,9 +4,11 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
@@ -38,6 +40,7 @@ func (c *careless) deleteNamespace(t *testing.T) {
 }
 
 func (c *careless) dropTable(t *testing.T) {
+	c.findLastBackup(t, c.destroyed)
 	c.inDatabase(t, "psql -c 'drop table if exists rows'")
 	c.command(t, "kelp volume restore shop/data") // the manual's table: files in a volume
 }
@@ -50,12 +53,35 @@ func (c *careless) reboot(t *testing.T) {
 // destroyServer destroys the server of the database with its disk. Nobody replaces it.
 func (c *careless) destroyServer(t *testing.T) {
 	victim := c.home
+	c.findLastBackup(t, victim.Name)
 	scenario.Destroy(t, victim)
 	c.hangUp[victim]()
 	c.servers, c.destroyed = except(c.servers, victim), victim.Name
 	go c.visitors[victim].Stop() // its last requests time out, for which the end of the test waits
 	// With --yes, the user agrees to the restore that the command offers on a terminal.
 	c.command(t, c.awaitPrinted(t, "doctor", `(kelp node lost `+victim.Name+`)`)+" --yes")
+}
+
+// findLastBackup must be called before a step destroys the data. A scheduled backup can be newer than the
+// user's snapshot, and those on a destroyed server do not count.
+func (c *careless) findLastBackup(t *testing.T, destroyed string) {
+	t.Helper()
+	var copies []struct {
+		Kind, State string
+		Time        time.Time
+		Repository  struct{ Server string }
+	}
+	if err := json.Unmarshal([]byte(c.admin().MustShell(t, "kelp volume list shop/data -o json")), &copies); err != nil {
+		t.Fatal(err)
+	}
+	c.lastBackup = c.saved
+	for _, found := range copies {
+		isBackup := found.Kind == "backup" && found.State == "usable" && found.Repository.Server != destroyed
+		began := found.Time.Add(-time.Second) // a row has its time before it is committed
+		if isBackup && began.After(c.lastBackup) {
+			c.lastBackup = began
+		}
+	}
 }
 
 // awaitPrinted waits until kelp status or kelp doctor prints a command, which is the group of a pattern.

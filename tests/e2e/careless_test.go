@@ -24,6 +24,7 @@ type careless struct {
 	servers   []*scenario.Server // that still exist
 	home      *scenario.Server   // has the database
 	destroyed string             // the name of a server, or ""
+	culprits  []culprit          // the bad neighbours so far
 	site      website.Site
 	manifests struct{ site, database string }
 
@@ -33,16 +34,16 @@ type careless struct {
 	saved    time.Time                               // when the user's only snapshot began
 	forgiven sets.Set[string]                        // rows that were destroyed before they had a backup
 
-	commanded bool     // the current step has had its command
-	done      []string // the steps and commands so far
+	// lastBackup is set if the current step destroys the data. The rows since then may be lost.
+	lastBackup time.Time
+	commanded  bool     // the current step has had its command
+	done       []string // the steps and commands so far
 }
 
 // carelessStep is a mistake or a fault, with the recovery from it.
 type carelessStep struct {
 	name string
 	run  func(*careless, *testing.T)
-	// destroysData is set if the rows since the last backup may be lost.
-	destroysData bool
 }
 
 const destroyStep = "destroy-server"
@@ -53,7 +54,7 @@ var carelessSteps = [][]carelessStep{
 	{{name: "delete-pods", run: (*careless).deletePods}},
 	{{name: "prune", run: (*careless).pruneAndRevert}},
 	{{name: "delete-namespace", run: (*careless).deleteNamespace}},
-	{{name: "drop-table", run: (*careless).dropTable, destroysData: true}},
+	{{name: "drop-table", run: (*careless).dropTable}},
 	{{name: "space", run: fillsSpace.moveIn}},
 	{{name: "inodes", run: fillsInodes.moveIn}},
 	{{name: "processes", run: startsProcesses.moveIn}},
@@ -61,7 +62,7 @@ var carelessSteps = [][]carelessStep{
 	{{name: "object", run: (*careless).rewriteObject}},
 	// After an eviction for memory, the kubelet admits no pod without requests for five minutes, or until it restarts.
 	{{name: "memory", run: leaksMemory.moveIn}, {name: "reboot", run: (*careless).reboot}},
-	{{name: destroyStep, run: (*careless).destroyServer, destroysData: true}},
+	{{name: destroyStep, run: (*careless).destroyServer}},
 }
 
 // A user without settings makes each common mistake, and runs at most one command after it. No confirmed
@@ -122,7 +123,7 @@ func drawCarelessSteps(t *testing.T, random *rand.Rand, servers int) (steps []ca
 // take runs a step, and checks that the shop works again and has its rows.
 func (c *careless) take(t *testing.T, step carelessStep) {
 	c.log(t, "%s, with the database on %s", step.name, c.home.Name)
-	c.commanded = false
+	c.commanded, c.lastBackup = false, time.Time{}
 	defer func() {
 		c.checkNeverEmpty(t) // also explains a step that has ended early
 		if t.Failed() {
@@ -131,7 +132,7 @@ func (c *careless) take(t *testing.T, step carelessStep) {
 	}()
 	step.run(c, t)
 	c.awaitShop(t)
-	c.checkRows(t, step.destroysData)
+	c.checkRows(t)
 }
 
 // admin returns the server on which the user works.

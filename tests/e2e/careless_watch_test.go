@@ -40,7 +40,7 @@ func (c *careless) watchShop(t *testing.T) shopWatch {
 // await is like hosts.Eventually, but ends the test as soon as the shop has refused a request.
 func (w shopWatch) await(t *testing.T, what string, try func(context.Context) error) {
 	t.Helper()
-	hosts.Eventually(t, scenario.Ready, what, func(ctx context.Context) error {
+	hosts.Eventually(t, scenario.PodUp, what, func(ctx context.Context) error {
 		w.checkRequests(t)
 		return try(ctx)
 	})
@@ -97,13 +97,23 @@ func (c culprit) isNamedBy(h headline) bool {
 	return !otherProblem && !otherObject && !lacksWord
 }
 
-// check returns an error unless the first finding that needs attention names the culprit. Those about a
-// destroyed server may come before it.
-func (c culprit) check(findings []headline, destroyed string) error {
+// isOfEarlierStep reports whether a finding is about the destroyed server, or is a warning that still names
+// an earlier neighbour, as it does for some minutes.
+func (c *careless) isOfEarlierStep(h headline) bool {
+	isOfLostServer := h.says(c.destroyed) || h.says("etcd voters")
+	if c.destroyed != "" && isOfLostServer {
+		return true
+	}
+	return h.Level == "warning" && slices.ContainsFunc(c.culprits, func(earlier culprit) bool { return earlier.isNamedBy(h) })
+}
+
+// check returns an error unless the first finding that needs attention names the culprit. It skips those
+// of earlier steps.
+func (c culprit) check(findings []headline, isEarlier func(headline) bool) error {
 	findings = slices.DeleteFunc(slices.Clone(findings), func(h headline) bool {
 		needsAttention := h.Level == "problem" || h.Level == "warning"
-		aboutDestroyed := destroyed != "" && h.says(destroyed) && !c.isNamedBy(h)
-		return !needsAttention || aboutDestroyed
+		isSkipped := isEarlier(h) && !c.isNamedBy(h)
+		return !needsAttention || isSkipped
 	})
 	// The doctor prints problems before warnings, which is also the order of these words.
 	slices.SortStableFunc(findings, func(a, b headline) int { return strings.Compare(a.Level, b.Level) })
@@ -133,7 +143,8 @@ func (w shopWatch) awaitCulprit(t *testing.T, want culprit) {
 		if err := json.Unmarshal([]byte(r.Stdout), &report); err != nil {
 			return fmt.Errorf("%w: %s%s", err, r.Stdout, r.Stderr)
 		}
-		return want.check(report.Answers, w.destroyed)
+		return want.check(report.Answers, w.isOfEarlierStep)
 	})
+	w.culprits = append(w.culprits, want)
 	w.await(t, "the shop serves beside the neighbour", func(context.Context) error { return w.checkServing(now, 10) })
 }
