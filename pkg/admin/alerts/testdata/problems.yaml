@@ -436,6 +436,11 @@
   object: gitea/data
   cause: 'claim gitea/data has failed over: the standby copy on node server-2 is now the volume, with all writes until 2027-01-31T05:59:52Z'
   remedy: 'later writes are in the trash of server-1 once it is back: kelp volume list gitea/data'
+- code: volume-fills-disk
+  object: gitea/data
+  node: server-1
+  cause: the volume of gitea/data fills its disk on node server-1, which was about to run out of <space>, so kelp has stopped the containers that write to it
+  remedy: 'free <2.0 GiB> on that disk, and they start again by themselves: delete files in </var/lib/kelp/storage/pvc-4f1c_gitea_data>, on the node or with a new pod; or enlarge the disk; or delete the application and its claim, and purge that from the trash'
 - code: volume-frozen
   object: gitea/data
   node: server-1
@@ -457,7 +462,7 @@
 - code: volume-purged-early
   object: gitea/data
   node: server-1
-  cause: the disk was full and no server responded, so kelp has deleted the former data of gitea/data from the trash, although that claim was created again without it
+  cause: the disk was full, so kelp has deleted former data of gitea/data before its time in the trash was over
   remedy: free some space; kelp volume list gitea/data shows whether a backup has that data
 - code: volume-recreated
   object: gitea/data
