@@ -20,7 +20,7 @@ func TestRevisionFollowsWritesOfAnotherServer(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	dsn := Options{File: filepath.Join(t.TempDir(), "state.db")}.dsn()
-	backend, err := Options{Remote: &Remote{Endpoint: "sqlite://" + dsn}}.open(ctx, &running)
+	backend, err := Options{Remote: &Remote{Endpoint: "sqlite://" + dsn}}.open(ctx, &running, &files{})
 	if err == nil {
 		err = backend.Start(ctx)
 	}
