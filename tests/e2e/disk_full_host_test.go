@@ -36,7 +36,7 @@ func TestHostFillsDisk(t *testing.T) {
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)
 	s.Apply(t, trashedClaim)
 	s.MustKubectl(t, "wait", "--for=jsonpath={.status.phase}=Bound", "--timeout=2m", "pvc/old")
-	s.MustShell(t, "echo row >$(echo "+scenario.DataDir+"/storage/pvc-*)/table")
+	s.MustShell(t, "echo row >$(echo "+scenario.DataDir+"/storage/pvc-*_old)/table")
 	checkHostFillsDisk(t, s, scenario.DataDir, func() {
 		s.MustKubectl(t, "delete", "pvc/old", "--timeout=2m")
 		s.AwaitOutputWithin(t, scenario.Ready, "kelp volume purge old --yes | grep -o '^Deleted'", "Deleted")
