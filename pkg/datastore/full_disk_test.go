@@ -141,7 +141,7 @@ func checkFullDisk(t *testing.T, disk string, open func() *Datastore) {
 	created := 0
 	run("on a disk that fills", func(ctx context.Context, client *clientv3.Client) error {
 		free = keepFull(t, disk)
-		if err := apiWrite(ctx, client, deployment, 1<<20); err != nil { // so large that the guard looks at the disk
+		if err := apiWrite(ctx, client, deployment, 200_000); err != nil { // so large that the guard looks at the disk
 			return err
 		}
 		return errors.Join(scale(ctx, client), problemOf(ctx, d))

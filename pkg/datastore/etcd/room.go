@@ -31,8 +31,10 @@ func (f files) Reserve(d room.Disk) (left int64) {
 	if d.InPlace {
 		db := f.server.Backend()
 		size, inUse := db.Size(), db.SizeInUse()
-		allocated := room.AllocateFile(datadir.ToBackendFileName(f.dir), size, max(size, inUse+d.Room))
-		left = min(allocated-inUse, reserveLog(f.dir))
+		allocated := room.AllocateFile(datadir.ToBackendFileName(f.dir), size, size+d.Room)
+		// A large value needs adjacent pages, so free pages count only as far as small changes need them.
+		reusable := min(size-inUse, d.Room/8)
+		left = min(allocated-size+reusable, reserveLog(f.dir))
 	}
 	if len(f.server.Cluster().Members()) > 1 {
 		return math.MaxInt64 // the writes of the other members arrive anyway, and these members continue without this one
