@@ -153,14 +153,13 @@ func checkDisk(cfg config.Config, d Disk, err error) []Finding {
 // wasReady reports whether kelp was ready with this data directory. Then the snapshotter cannot change.
 func wasReady(cfg config.Config) bool { return atomicfile.Exists(cfg.Paths().LastConfig) }
 
-// tolerateLowSpace lets a machine that was ready before start while its datastore can write. A restart
-// must not end what would have kept running, and only a kelp that runs deletes images and sends alerts.
+// tolerateLowSpace lets a machine that was ready before start on a full disk. A restart must not end what
+// would have kept running, and only a kelp that runs deletes images, purges volumes and sends alerts.
 func (r Report) tolerateLowSpace(cfg config.Config) Report {
-	d, err := observeDisk(cfg.DataDir)
-	if err != nil || d.Free < minDatastoreFree || !wasReady(cfg) {
+	if !wasReady(cfg) {
 		return r
 	}
-	return r.tolerate(func(f Finding) bool { return f.Subject == "data directory" && f.Code == health.DiskFull })
+	return r.tolerate(func(f Finding) bool { return f.Code == health.DiskFull })
 }
 
 // overlayFailure advises a place on which overlayfs works, and the other snapshotter if kelp would

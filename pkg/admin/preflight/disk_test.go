@@ -124,7 +124,7 @@ func TestOnlyKnownMachineStartsWithLittleSpace(t *testing.T) {
 	for _, c := range []struct {
 		size             string
 		wasReady, starts bool
-	}{{"31m", true, true}, {"31m", false, false}, {"8m", true, false}} {
+	}{{"31m", true, true}, {"31m", false, false}, {"8m", true, true}} {
 		cfg := config.Default()
 		cfg.DataDir = t.TempDir()
 		if err := unix.Mount("tmpfs", cfg.DataDir, "tmpfs", 0, "size="+c.size); err != nil {
