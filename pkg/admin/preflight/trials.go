@@ -27,6 +27,7 @@ func tryNode(cfg config.Config) []Finding {
 	if usesOverlay(cfg) {
 		found = tryOverlay(cfg)
 	}
+	found = append(found, tryPodSysctls()...)
 	if cfg.Network.Backend != config.BackendNone {
 		if err := network.CheckRules(ctx); err != nil {
 			found = append(found, rejectedRule("the pod network", "nft_fib_inet", err))

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -108,7 +110,13 @@ func (t Trash) Purge(ctx context.Context, id string) error {
 		return err
 	}
 	entry := filepath.Join(t.dir, id)
-	if err := rename(entry, entry+purgingSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	err := rename(entry, entry+purgingSuffix)
+	if errors.Is(err, unix.ENOSPC) { // the directory of the trash cannot grow, but that of the entry has room for a name
+		if err = rename(t.Path(id), t.Path(id)+purgingSuffix); err == nil {
+			return deleteTree(ctx, entry)
+		}
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("purge %s: %w", entry, err)
 	}
 	return deleteTree(ctx, entry+purgingSuffix)
@@ -120,7 +128,7 @@ func (t Trash) Tidy(ctx context.Context, before time.Time) error {
 	all, err := t.names()
 	for _, found := range all {
 		dir := filepath.Join(t.dir, found.Name())
-		if strings.HasSuffix(dir, purgingSuffix) {
+		if strings.HasSuffix(dir, purgingSuffix) || exists(t.Path(found.Name())+purgingSuffix) {
 			err = errors.Join(err, deleteTree(ctx, dir))
 			continue
 		}
