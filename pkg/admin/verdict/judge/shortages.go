@@ -38,7 +38,7 @@ func linkShortages(e evidence.Evidence, findings []finding.Finding) []finding.Fi
 		switch {
 		case f.Code == health.VolumeFillsDisk:
 			volumes = append(volumes, f)
-		case f.Level == finding.Problem && slices.ContainsFunc(culprits, f.Proves):
+		case f.Code == health.DatastoreGrowsFast, slices.ContainsFunc(culprits, f.Proves):
 			pods = append(pods, f)
 		default:
 			rest = append(rest, f)
