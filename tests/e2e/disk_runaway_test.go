@@ -60,9 +60,7 @@ type runawayServer struct{ *scenario.Server }
 // An application that fills the only disk is stopped before any copy goes. The host is not, and the trash then makes room.
 func TestVolumeThatFillsItsDiskIsStopped(t *testing.T) {
 	scenario.NeedHosts(t, 1)
-	limits := smallMachine
-	limits.Disk = 2 << 30
-	s := runawayServer{scenario.OwnServer(t, hosts.Spec{Name: "runaway", Limits: &limits}, "")}
+	s := runawayServer{scenario.OwnServer(t, hosts.Spec{Name: "runaway", Limits: &smallMachine}, "")}
 	s.MustShell(t, asPackaged)
 	s.MustStartKelp(t)
 	s.DeployWithVolume(t, "good")
