@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/log"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/kubernetes/pkg/apis/scheduling"
 	"k8s.io/utils/ptr"
@@ -32,6 +34,8 @@ const (
 	podInterval = 10 * time.Second
 	// shortageInterval is the time between two checks of the sum, which read only two files.
 	shortageInterval = 2 * time.Second
+	// lowerLimitLasts is how long after the last shortage a pod gets the default back. It may not have been the cause.
+	lowerLimitLasts = 10 * time.Minute
 )
 
 // Node is what a Guard needs of the kubelet and the runtime.
@@ -51,10 +55,14 @@ type Guard struct {
 	Cgroup string // that of all pods
 	// Default is the limit of a pod, or 0 if the user has chosen the limit. The Guard then only reports.
 	Default int64
+
+	lastShortage *atomic.Pointer[time.Time] // or the start
 }
 
 // Run watches the pods until ctx ends.
 func (g Guard) Run(ctx context.Context) {
+	g.lastShortage = &atomic.Pointer[time.Time]{}
+	g.lastShortage.Store(new(time.Now()))
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() {
@@ -67,12 +75,15 @@ func (g Guard) Run(ctx context.Context) {
 	_ = loop.Run(ctx, func(ctx context.Context) error { return g.checkPods(ctx, told) })
 }
 
-// checkPods reports the pods that are near a limit, and limits those that have started without the default. The
-// kubelet sets a limit only when it creates a pod.
+// checkPods reports the pods that are near a limit. It gives the default to those that have started without it, because
+// the kubelet sets a limit only when it creates a pod, and back to those that a past shortage has limited.
 func (g Guard) checkPods(ctx context.Context, told warnings) error {
 	var errs []error
+	isCalm := time.Since(*g.lastShortage.Load()) >= lowerLimitLasts
 	for _, p := range readPods(g.Root, g.Cgroup) {
-		if g.Default > 0 && p.limit > g.Default && p.current > 0 {
+		mayRise := isCalm && p.limit < g.Default
+		differs := p.limit > g.Default || mayRise
+		if g.Default > 0 && differs && p.current > 0 {
 			errs = append(errs, g.Node.SetLimit(ctx, p.cgroup, g.Default))
 		}
 		u, isNear := p.nearLimit()
@@ -90,26 +101,22 @@ func (g Guard) checkPods(ctx context.Context, told warnings) error {
 	return errors.Join(errs...)
 }
 
-// makeRoom stops the largest container of the largest pod if the pods together have no processes left. It halves the
-// limit of that pod, so that the restarted container cannot take them again.
+// makeRoom stops the largest container of the largest workload if the pods together have no processes left. It halves
+// the limit of its pod, so that the restarted container cannot take them again.
 func (g Guard) makeRoom(ctx context.Context, told warnings) error {
 	all := readUse(g.Root, g.Cgroup)
 	if !all.reaches(fullPercent) {
 		return nil
 	}
-	pods := readPods(g.Root, g.Cgroup)
-	if len(pods) == 0 {
-		return nil
-	}
-	largest := pods[0]
-	known := g.Node.Pod(largest.uid)
+	g.lastShortage.Store(new(time.Now()))
+	largest, known, ofWorkload := g.largestOfLargestWorkload()
 	if known == nil {
 		return nil
 	}
 	message := fmt.Sprintf("it used %d of the %d processes and threads that the node has for all pods", largest.current, all.limit)
 	isCritical := ptr.Deref(known.Spec.Priority, 0) >= scheduling.SystemCriticalPriority
 	id := largest.largestContainer()
-	if g.Default == 0 || isCritical || id == "" || !largest.isLarge(all) {
+	if g.Default == 0 || isCritical || id == "" || ofWorkload < all.limit/10 { // the end of a small one would not help
 		if told.isDue(largest.uid, time.Now()) {
 			g.Node.Warn(ctx, known, Shortage, message)
 		}
@@ -125,6 +132,36 @@ func (g Guard) makeRoom(ctx context.Context, told warnings) error {
 	log.G(ctx).WithField("name", known.Namespace+"/"+known.Name).WithField("reason", message).Warn("stopped container of pod with the most processes")
 	g.Node.Warn(ctx, known, Shortage, fmt.Sprintf("%s; kelp has stopped its largest container, and limited the pod to %d", message, limit))
 	return nil
+}
+
+// largestOfLargestWorkload returns the largest pod of the controller whose pods have the most processes, and their sum.
+// Many small replicas can outweigh the largest pod.
+func (g Guard) largestOfLargestWorkload() (largest pod, known *corev1.Pod, sum int64) {
+	type workload struct {
+		largest pod
+		known   *corev1.Pod
+		sum     int64
+	}
+	all := map[types.UID]*workload{}
+	most := &workload{}
+	for _, p := range readPods(g.Root, g.Cgroup) {
+		object := g.Node.Pod(p.uid)
+		if object == nil {
+			continue
+		}
+		key := p.uid
+		if owner := metav1.GetControllerOf(object); owner != nil && owner.Kind != "Node" {
+			key = owner.UID
+		}
+		if all[key] == nil {
+			all[key] = &workload{largest: p, known: object}
+		}
+		all[key].sum += p.current
+		if all[key].sum > most.sum {
+			most = all[key]
+		}
+	}
+	return most.largest, most.known, most.sum
 }
 
 // warnings contains the time of the last event of each pod.

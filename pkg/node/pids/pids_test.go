@@ -6,10 +6,13 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/kubernetes/pkg/apis/scheduling"
 )
@@ -40,6 +43,7 @@ func TestMachineHasOnlyTheLimitsThatContainThePods(t *testing.T) {
 type fakeNode struct {
 	files    fstest.MapFS
 	priority int32
+	replicas string // the letters of the pods with one controller
 	done     []string
 }
 
@@ -60,6 +64,9 @@ func (n *fakeNode) addPod(letter string, current int, limit, containerLimit stri
 func (n *fakeNode) Pod(uid types.UID) *corev1.Pod {
 	p := &corev1.Pod{Spec: corev1.PodSpec{Priority: &n.priority}}
 	p.Name = string(uid[7:10])
+	if strings.Contains(n.replicas, p.Name[:1]) {
+		p.OwnerReferences = []metav1.OwnerReference{{UID: "replicas", Controller: new(true)}}
+	}
 	return p
 }
 
@@ -81,7 +88,9 @@ func (n *fakeNode) Warn(_ context.Context, p *corev1.Pod, reason, _ string) {
 func newGuard(all int, limit int64) (Guard, *fakeNode) {
 	n := &fakeNode{files: fstest.MapFS{"sys/fs/cgroup/cgroup.controllers": {}}}
 	n.set("/kubepods.slice", all, "2250")
-	return Guard{Node: n, Root: n.files, Cgroup: "/kubepods.slice", Default: limit}, n
+	g := Guard{Node: n, Root: n.files, Cgroup: "/kubepods.slice", Default: limit, lastShortage: &atomic.Pointer[time.Time]{}}
+	g.lastShortage.Store(new(time.Now()))
+	return g, n
 }
 
 func TestPodsGetTheDefaultAndAreReportedNearALimit(t *testing.T) {
@@ -129,5 +138,28 @@ func TestLargestPodMakesRoomOnlyIfNoneIsLeft(t *testing.T) {
 		if err := g.makeRoom(t.Context(), warnings{}); err != nil || !slices.Equal(n.done, c.want) {
 			t.Errorf("%s: %q, %v; want %q", name, n.done, err, c.want)
 		}
+	}
+}
+
+func TestSmallReplicasMakeRoomBeforeTheLargestPodAndGetTheirLimitBack(t *testing.T) {
+	t.Parallel()
+	g, n := newGuard(2250, 1500)
+	n.replicas = "bcd"
+	n.addPod("a", 700, "1500", "max")
+	for letter, current := range map[string]int{"b": 500, "c": 600, "d": 450} {
+		n.addPod(letter, current, "1500", "max")
+	}
+	if err := g.makeRoom(t.Context(), warnings{}); err != nil {
+		t.Fatal(err)
+	}
+	n.addPod("c", 10, "300", "max")
+	for _, ago := range []time.Duration{0, lowerLimitLasts} {
+		g.lastShortage.Store(new(time.Now().Add(-ago)))
+		if err := g.checkPods(t.Context(), warnings{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want := []string{"limit c 300", "stop c", "ProcessShortage c-c", "limit c 1500"}; !slices.Equal(n.done, want) {
+		t.Errorf("%q, want %q", n.done, want)
 	}
 }

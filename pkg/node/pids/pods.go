@@ -57,9 +57,6 @@ func (p pod) nearLimit() (_ use, found bool) {
 	return use{}, false
 }
 
-// isLarge reports whether the pod has so many of the processes for pods that its end would help the others.
-func (p pod) isLarge(all use) bool { return p.current >= all.limit/10 }
-
 // largestContainer returns the ID of the container with the most processes, or "".
 func (p pod) largestContainer() string {
 	var largest use
