@@ -18,15 +18,17 @@ import (
 type Gauge struct {
 	dir        string
 	thresholds []disk.Threshold
-	// unwritten is the file in which btrfs shows the bytes of the page cache, which it reports as free, or "".
-	unwritten string
+	// pending are the files in which btrfs shows the bytes that it reports as free until its next transaction: those in
+	// the page cache, and those that are written already.
+	pending []string
 }
 
 // GaugeOf returns the gauge for the disk of a directory.
 func GaugeOf(dir string) Gauge {
 	g := Gauge{dir: dir, thresholds: disk.ThresholdsOf(dir)}
 	if b, err := ReadBtrfs(dir); err == nil {
-		g.unwritten = filepath.Join("/sys/fs/btrfs", b.UUID, "allocation/data/bytes_may_use")
+		data := filepath.Join("/sys/fs/btrfs", b.UUID, "allocation/data")
+		g.pending = []string{data + "/bytes_may_use", data + "/bytes_reserved"}
 	}
 	return g
 }
@@ -34,8 +36,8 @@ func GaugeOf(dir string) Gauge {
 // Read returns the current levels.
 func (g Gauge) Read() (space, inodes disk.Level, err error) {
 	space, inodes, err = disk.Levels(g.dir, g.thresholds)
-	if g.unwritten != "" {
-		text, _ := os.ReadFile(g.unwritten) // without it, writes count when they reach the disk
+	for _, file := range g.pending {
+		text, _ := os.ReadFile(file) // without it, writes count with the next transaction
 		pending, _ := strconv.ParseInt(string(bytes.TrimSpace(text)), 10, 64)
 		space.Free = max(space.Free-pending, 0)
 	}
