@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 	kubelet "k8s.io/kubelet/pkg/types"
 
@@ -23,14 +24,28 @@ func (w *Worker) AdmitWriter(pv *corev1.PersistentVolume, pod *corev1.Pod) bool 
 	return w.guard.AdmitWriter(pv, pod)
 }
 
-func (m Machine) stopWriters(ctx context.Context, writers []runaway.Writer, withGrace bool) error {
-	writes := func(c *cri.Container) bool {
-		return slices.ContainsFunc(writers, func(w runaway.Writer) bool {
-			return string(w.Pod.UID) == c.Labels[kubelet.KubernetesPodUIDLabel] && slices.Contains(w.Containers, c.GetMetadata().GetName())
-		})
+// stopWriters gives a task no grace period, because a Job that exits in good order would count as complete.
+func (m Machine) stopWriters(ctx context.Context, writers []runaway.Writer, withGrace bool) (stopped []types.UID, _ error) {
+	byPod := map[string]runaway.Writer{}
+	for _, w := range writers {
+		uid := string(w.Pod.UID)
+		w.Containers = append(slices.Clone(w.Containers), byPod[uid].Containers...) // a pod can write to several of the volumes
+		w.Tasks = append(slices.Clone(w.Tasks), byPod[uid].Tasks...)
+		byPod[uid] = w
 	}
-	if withGrace {
-		return m.stopContainers(ctx, writes, stopContainer)
+	writerOf := func(c *cri.Container) runaway.Writer { return byPod[c.Labels[kubelet.KubernetesPodUIDLabel]] }
+	choose := func(c *cri.Container) bool {
+		writes := slices.Contains(writerOf(c).Containers, c.GetMetadata().GetName())
+		if writes {
+			stopped = append(stopped, writerOf(c).Pod.UID)
+		}
+		return writes
 	}
-	return m.stopContainers(ctx, writes, killContainer)
+	err := m.stopContainers(ctx, choose, func(ctx context.Context, runtime cri.RuntimeServiceClient, c *cri.Container) error {
+		if withGrace && !slices.Contains(writerOf(c).Tasks, c.GetMetadata().GetName()) {
+			return stopContainer(ctx, runtime, c)
+		}
+		return killContainer(ctx, runtime, c)
+	})
+	return stopped, err
 }

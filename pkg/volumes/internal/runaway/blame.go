@@ -12,11 +12,13 @@ type count struct {
 	used int64
 }
 
-// wantsCount reports whether a new count of a volume would tell more than the last one.
+// wantsCount reports whether a count of a volume could help to find a culprit.
 func (t *trend) wantsCount(dir string, now time.Time) bool {
-	if !t.isFalling() {
-		return false
-	}
+	return t.isFalling() && t.isOutdated(dir, now)
+}
+
+// isOutdated reports whether a new count of a volume would tell more than the last one.
+func (t *trend) isOutdated(dir string, now time.Time) bool {
 	counts := t.counts[dir]
 	if len(counts) == 0 {
 		return true

@@ -26,8 +26,9 @@ const surveyEvery = 30 * time.Second
 type Node struct {
 	Name  string
 	Paths config.Paths
-	// Stop returns when the containers of writers have ended. Without grace, it kills them, also during another call.
-	Stop func(ctx context.Context, writers []Writer, withGrace bool) error
+	// Stop returns when the containers of writers have ended, with the pods that had any. It kills their tasks. Without
+	// grace, it kills all, also during another call.
+	Stop func(ctx context.Context, writers []Writer, withGrace bool) (stopped []types.UID, _ error)
 	// Warn records an event of a pod.
 	Warn func(ctx context.Context, pod corev1.ObjectReference, message string)
 }
@@ -110,7 +111,7 @@ func (g *Guard) guardDisk(ctx context.Context, w *watch, volumes []volume) {
 		g.followStop(ctx, w)
 		return
 	}
-	w.startCounts(ctx, dirsOf(volumes), &g.tasks, g.deliver)
+	w.startCounts(ctx, w.outdated(volumes, g.currentHolds()), &g.tasks, g.deliver)
 }
 
 func (g *Guard) deliver(c counted) {
@@ -125,6 +126,10 @@ func (g *Guard) takeCounts() {
 	defer g.mu.Unlock()
 	for _, c := range g.counted {
 		c.watch.addCount(c, time.Now())
+		if h, isHeld := g.holds.current[c.dir]; isHeld && c.err == nil {
+			g.holds.current[c.dir] = h.count(c.of(h.Resource))
+			g.isUnsaved = true
+		}
 	}
 	g.counted = nil
 }
@@ -136,7 +141,7 @@ func (g *Guard) survey(ctx context.Context) {
 	g.diskOf = map[string]string{}
 	needed := map[string][]string{} // the volumes on each disk
 	for _, h := range g.currentHolds() {
-		needed[h.Disk] = nil
+		needed[h.Disk] = append(needed[h.Disk], h.Dir)
 	}
 	for _, v := range g.currentVolumes() {
 		dir := g.locate(ctx, v.dir)

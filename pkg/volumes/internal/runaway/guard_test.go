@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"github.com/kelp-project/kelp/pkg/config"
@@ -105,14 +107,15 @@ func newBench(t *testing.T) *bench {
 	t.Cleanup(func() { _ = unix.Unmount(b.Paths.LocalStorage, unix.MNT_DETACH) })
 	killed := make(chan struct{})
 	b.Warn = func(context.Context, corev1.ObjectReference, string) {}
-	b.Stop = func(_ context.Context, writers []Writer, withGrace bool) error {
-		b.stopped.Store(fmt.Sprint(writers[0].Containers))
+	b.Stop = func(_ context.Context, writers []Writer, withGrace bool) ([]types.UID, error) {
+		running := writers[slices.IndexFunc(writers, func(w Writer) bool { return w.Pod.Name != "finished" })]
+		b.stopped.Store(fmt.Sprint(running.Containers))
 		if !withGrace {
 			b.isKilled.Store(true)
 			close(killed)
 		}
 		<-killed
-		return nil
+		return []types.UID{running.Pod.UID}, nil
 	}
 	return b
 }
@@ -145,10 +148,13 @@ func TestWriterIsKilledHeldOverARestartAndReleased(t *testing.T) {
 			t.Parallel()
 			b := newBench(t)
 			pod := podOf("web-1", "ReplicaSet web-5d9f")
-			must(t, os.MkdirAll(filepath.Join(b.Paths.KubeletRoot, "pods", string(pod.UID)), 0o700))
+			finished := podOf("finished", "Job retention-29900100")
 			g := New(b.Node)
 			g.watches = map[string]*watch{}
-			g.AdmitWriter(volumeAt(b.dir), pod)
+			for _, p := range []*corev1.Pod{pod, finished} {
+				must(t, os.MkdirAll(filepath.Join(b.Paths.KubeletRoot, "pods", string(p.UID)), 0o700))
+				g.AdmitWriter(volumeAt(b.dir), p)
+			}
 			tracker := health.NewTracker("volumes")
 			b.fill(tracker.Context(t.Context()), t, g, content)
 			problems := tracker.Problems()
@@ -157,6 +163,10 @@ func TestWriterIsKilledHeldOverARestartAndReleased(t *testing.T) {
 			}
 			if got := b.stopped.Load(); got != "[writer]" {
 				t.Errorf("the containers %v were stopped", got)
+			}
+
+			if !g.AdmitWriter(volumeAt(b.dir), finished) {
+				t.Error("a workload that was not running is held")
 			}
 
 			must(t, disk.SetPressures(b.Paths.RunDir, nil))
@@ -183,6 +193,26 @@ func (b *bench) fill(ctx context.Context, t *testing.T, g *Guard, content []byte
 		clear(w.nextCount)
 		if w.stop == nil || w.stop.isKilled {
 			g.tasks.Wait()
+		}
+	}
+	g.tasks.Wait()
+	_, err := g.pass(ctx) // ends the stop
+	must(t, err)
+}
+
+func TestContainersThatWouldCountAsDoneAreTasks(t *testing.T) {
+	t.Parallel()
+	pod := podOf("web", "")
+	sidecar, loader := pod.Spec.Containers[0], pod.Spec.Containers[0]
+	sidecar.Name, loader.Name = "sidecar", "loader"
+	sidecar.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
+	pod.Spec.InitContainers = []corev1.Container{sidecar, loader}
+	for policy, want := range map[corev1.RestartPolicy]string{
+		corev1.RestartPolicyAlways: "[loader]", corev1.RestartPolicyOnFailure: "[loader writer]", corev1.RestartPolicyNever: "[loader writer]",
+	} {
+		pod.Spec.RestartPolicy = policy
+		if got := fmt.Sprint(writerOf(pod, "data").Tasks); got != want {
+			t.Errorf("with the policy %s, the tasks are %s", policy, got)
 		}
 	}
 }

@@ -41,11 +41,15 @@ type hold struct {
 	// Disk is the directory whose level is read.
 	Disk     string   `json:"disk"`
 	Resource resource `json:"resource"`
-	// Resume is the room that ends the hold.
-	Resume int64     `json:"resume"`
+	// Room is what the disk had left after the stop, and Used what the volume had, or 0 until it is counted. The hold ends
+	// when either has changed by Regain.
+	Room   int64     `json:"room"`
+	Used   int64     `json:"used,omitempty"`
+	Regain int64     `json:"regain"`
 	Since  time.Time `json:"since"`
 
 	earliestEnd time.Time
+	lastUsed    int64
 }
 
 func (h hold) covers(w Writer) bool { return slices.Contains(h.Workloads, w.workload) }
@@ -66,10 +70,11 @@ func (h hold) waiting(volumes []volume) (list []Writer) {
 func (h hold) problem(node string, level disk.Level) health.Problem {
 	cause := fmt.Sprintf("the volume of %s fills its disk on node %s, which was about to run out of %s, so kelp has stopped the containers that write to it",
 		h.Claim, node, h.Resource)
-	remedy := "they start again by themselves after a pause, because the disk has room again"
-	if lacking := h.Resume - level.Room(); lacking > 0 {
-		remedy = fmt.Sprintf("free %s on that disk, and they start again by themselves: delete files in %s, on the node or with a new pod; "+
-			"or enlarge the disk; or delete the application and its claim, and purge that from the trash", h.Resource.format(lacking), h.Dir)
+	remedy := "the disk has room again, so pods can use the volume after a pause"
+	if lacking := h.lacks(level); lacking > 0 {
+		remedy = fmt.Sprintf("pods can use the volume again when you free %s: enlarge the disk; or delete what the application does not need from %s, "+
+			"on the node or with a pod of another name, but no files of a database; or delete the application and its claim, and purge that from the trash",
+			h.Resource.format(lacking), h.Dir)
 	}
 	return health.Problem{Code: health.VolumeFillsDisk, Object: h.Claim, Cause: cause, Remedy: remedy, Since: h.Since}
 }
@@ -101,7 +106,7 @@ func (hs holds) list() (list []hold) {
 // add begins a hold. If the volume has one, that gets the further workloads, and keeps its condition.
 func (hs holds) add(h hold) {
 	if earlier, isHeld := hs.current[h.Dir]; isHeld {
-		earlier.Workloads = slices.Compact(slices.Sorted(slices.Values(slices.Concat(earlier.Workloads, h.Workloads))))
+		earlier.Workloads = union(earlier.Workloads, h.Workloads)
 		hs.current[h.Dir] = earlier
 		return
 	}
@@ -112,8 +117,27 @@ func (hs holds) add(h hold) {
 	hs.current[h.Dir] = h
 }
 
-// mayEnd reports whether the level of its disk ends a hold.
+// lacks returns how much must be freed to end the hold: on its disk, or in its volume if that is less. Others may have
+// taken the room meanwhile, and an emptied volume is not to blame for that.
+func (h hold) lacks(level disk.Level) int64 {
+	if level.Total == 0 {
+		return 0
+	}
+	ofDisk := max(h.Room, 0) + h.Regain - level.Room()
+	if h.Used == 0 || h.lastUsed == 0 {
+		return ofDisk
+	}
+	return min(ofDisk, min(h.Regain, h.Used/4*3)-(h.Used-h.lastUsed))
+}
+
+// mayEnd reports whether the level of its disk, or the last count of its volume, ends a hold.
 func (h hold) mayEnd(level disk.Level, now time.Time) bool {
-	hasRoom := level.Total == 0 || level.Room() >= h.Resume
-	return hasRoom && !now.Before(h.earliestEnd)
+	return h.lacks(level) <= 0 && !now.Before(h.earliestEnd)
+}
+
+// count returns the hold with a new count of its volume.
+func (h hold) count(used int64) hold {
+	h.lastUsed = max(used, 1)
+	h.Used = max(h.Used, h.lastUsed)
+	return h
 }

@@ -167,7 +167,7 @@ func TestHoldEndsWithRoomAndLastsLongerEachTime(t *testing.T) {
 	now := time.Now()
 	var lengths []time.Duration
 	for range 3 {
-		all.add(hold{Dir: "greedy", Resume: o.trends[space].resumeAt(), Since: now})
+		all.add(hold{Dir: "greedy", Room: o.level().Room(), Regain: o.trends[space].regain(), Since: now})
 		h := all.of("greedy")
 		if h.mayEnd(little, now.Add(repeatWindow)) {
 			t.Fatal("a little room ends the hold")
@@ -180,5 +180,26 @@ func TestHoldEndsWithRoomAndLastsLongerEachTime(t *testing.T) {
 	}
 	if got := fmt.Sprint(lengths); got != "[15s 1m0s 4m0s]" {
 		t.Errorf("the holds last %s", got)
+	}
+}
+
+func TestHoldEndsWhenTheVolumeIsEmptiedAlthoughOthersTookTheRoom(t *testing.T) {
+	t.Parallel()
+	h := hold{Room: 100 * mb, Regain: 200 * mb}.count(120 * mb)
+	crowded := disk.Level{Total: 4 * gb, Free: 210 * mb, Threshold: 200 * mb}
+	if h.count(100*mb).mayEnd(crowded, time.Now()) || !h.count(0).mayEnd(crowded, time.Now()) {
+		t.Errorf("it lacks %d bytes with most of its files, and %d without", h.count(100*mb).lacks(crowded), h.count(0).lacks(crowded))
+	}
+}
+
+func TestSmallBurstOnACrowdedDiskStopsNobody(t *testing.T) {
+	t.Parallel()
+	s := simulation{total: 1500 * mb, free: 157 * mb, writers: map[string]writing{"db": steadily(15 * mb).upTo(45 * mb).after(time.Minute)}}
+	if o := s.run(); o.stopped != "" {
+		t.Errorf("a burst is stopped at %+v", o.level())
+	}
+	s.writers["db"] = steadily(15 * mb).after(time.Minute)
+	if o := s.run(); o.stopped != "db" || o.level().Room() <= 0 {
+		t.Errorf("of a writer that goes on, %q is stopped at %+v", o.stopped, o.level())
 	}
 }

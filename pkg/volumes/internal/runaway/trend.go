@@ -14,6 +14,8 @@ const (
 	fallingHorizons = 12
 	// rateWindow is the shortest time over which the current rate is measured.
 	rateWindow = 2 * time.Second
+	// burstWindow is the time within which a burst ends.
+	burstWindow = 15 * time.Second
 	// sampleEvery is the shortest time between two readings that are kept.
 	sampleEvery = 200 * time.Millisecond
 
@@ -33,10 +35,14 @@ const (
 type trend struct {
 	// fastest is the most that a disk is expected to lose in a second.
 	fastest int64
+	// smallBurst is the most that an ordinary application takes at once, as a database does for its log.
+	smallBurst int64
 
 	level disk.Level
 	// loss is what was free at the best time within the horizon, and no longer is.
 	loss int64
+	// sudden is the part of loss that has gone within burstWindow.
+	sudden int64
 	// rate is the current loss per second.
 	rate    float64
 	samples []sample
@@ -57,10 +63,14 @@ func (t *trend) observe(level disk.Level, now time.Time) {
 	}
 	t.level = level
 	t.samples = slices.DeleteFunc(t.samples, func(s sample) bool { return now.Sub(s.at) > horizon })
-	t.loss, t.rate = 0, 0
+	t.loss, t.sudden, t.rate = 0, 0, 0
 	for i, s := range t.samples {
 		t.loss = max(t.loss, s.free-level.Free)
-		if age := now.Sub(s.at); i == 0 || age >= rateWindow {
+		age := now.Sub(s.at)
+		if i == 0 || age >= burstWindow {
+			t.sudden = s.free - level.Free
+		}
+		if i == 0 || age >= rateWindow {
 			t.rate = float64(s.free-level.Free) / max(age, sampleEvery).Seconds()
 		}
 	}
@@ -70,7 +80,7 @@ func (t *trend) observe(level disk.Level, now time.Time) {
 }
 
 // reset forgets the past, which says nothing about the writers that are left after a stop.
-func (t *trend) reset() { *t = trend{fastest: t.fastest, level: t.level} }
+func (t *trend) reset() { *t = trend{fastest: t.fastest, smallBurst: t.smallBurst, level: t.level} }
 
 func (t *trend) percent(n int64) int64 { return t.level.Total / 100 * n }
 
@@ -87,7 +97,14 @@ func (t *trend) isImminent() bool { return t.loss > 0 && t.level.Room() <= t.los
 func (t *trend) isDue() bool {
 	continues := t.rate > 0 && t.level.Room() <= t.within(horizon)
 	lead := min(t.within(stopLead), t.percent(maxLeadPercent))
-	return t.isImminent() && continues && t.level.Spare() <= t.percent(stopPercent)+lead
+	return t.isImminent() && continues && t.level.Spare() <= t.percent(stopPercent)+lead && !t.mayBeBurst()
+}
+
+// mayBeBurst reports whether the loss is small and sudden, and there is still time to see whether it goes on. On a disk
+// that another application has left almost full, it would otherwise stop a good one.
+func (t *trend) mayBeBurst() bool {
+	isSmall := t.loss < min(t.smallBurst, t.percent(5))
+	return isSmall && t.sudden > t.loss/2 && t.level.Room() > t.within(killLead)
 }
 
 // floor returns the free amount that writers which are stopped now must leave.
@@ -103,11 +120,10 @@ func (t *trend) floor() int64 {
 // reaches reports whether the disk is about to fall to a floor.
 func (t *trend) reaches(floor int64) bool { return t.level.Free-t.within(killLead) <= floor }
 
-// resumeAt returns the room with which writers that are stopped now may start again. A slow writer needs what it
+// regain returns how much must be freed before writers that are stopped now may start again. A slow writer needs what it
 // writes in an hour. A fast one would use up any amount, so it needs most of what the disk has just lost.
-func (t *trend) resumeAt() int64 {
-	regained := min(max(t.loss/4*3, t.percent(1)), t.percent(5))
-	return max(t.level.Room(), 0) + min(regained, fallingHorizons*t.loss)
+func (t *trend) regain() int64 {
+	return min(max(t.loss/4*3, t.percent(1)), t.percent(5), fallingHorizons*t.loss)
 }
 
 // pause returns the time until the next reading.

@@ -36,7 +36,7 @@ var resources = []resource{space, inodes}
 
 func newWatch(dir string) *watch {
 	return &watch{
-		dir: dir, trends: map[resource]*trend{space: {fastest: 4 << 30}, inodes: {fastest: 200_000}},
+		dir: dir, trends: map[resource]*trend{space: {fastest: 4 << 30, smallBurst: 64 << 20}, inodes: {fastest: 200_000, smallBurst: 2000}},
 		counting: map[string]bool{}, nextCount: map[string]time.Time{},
 	}
 }
@@ -66,15 +66,37 @@ type counted struct {
 	err           error
 }
 
-// startCounts counts the volumes for which a trend asks. Each has a task of its own, so that one with millions of files
-// does not delay the others.
+// outdated returns the volumes that need a count: to find a culprit, or to see whether a held one has shrunk.
+func (w *watch) outdated(volumes []volume, held []hold) (dirs []string) {
+	now := time.Now()
+	for _, v := range volumes {
+		if w.trends[space].wantsCount(v.dir, now) || w.trends[inodes].wantsCount(v.dir, now) {
+			dirs = append(dirs, v.dir)
+		}
+	}
+	for _, h := range held {
+		if h.Disk == w.dir && w.trends[h.Resource].isOutdated(h.Dir, now) {
+			dirs = append(dirs, h.Dir)
+		}
+	}
+	return dirs
+}
+
+// of returns the amount of a resource that was counted.
+func (c counted) of(r resource) int64 {
+	if r == inodes {
+		return c.used.Inodes
+	}
+	return c.used.Bytes
+}
+
+// startCounts counts volumes. Each has a task of its own, so that one with millions of files does not delay the others.
 func (w *watch) startCounts(ctx context.Context, dirs []string, tasks *sync.WaitGroup, deliver func(counted)) {
 	now := time.Now()
 	before := levels{w.trends[space].level, w.trends[inodes].level}
 	gauge := w.gauge
 	for _, dir := range dirs {
-		isWanted := w.trends[space].wantsCount(dir, now) || w.trends[inodes].wantsCount(dir, now)
-		if !isWanted || w.counting[dir] || now.Before(w.nextCount[dir]) {
+		if w.counting[dir] || now.Before(w.nextCount[dir]) {
 			continue
 		}
 		w.counting[dir] = true

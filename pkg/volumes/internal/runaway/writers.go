@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/podclaims"
@@ -22,6 +23,8 @@ type Writer struct {
 	Pod corev1.ObjectReference
 	// Containers are the names of those with a writable mount.
 	Containers []string
+	// Tasks are those of them that count as done if they exit without an error, as many do when they are asked to end.
+	Tasks []string
 
 	workload string
 }
@@ -71,7 +74,21 @@ func writerOf(pod *corev1.Pod, claim string) Writer {
 			w.Containers = append(w.Containers, m.Container)
 		}
 	}
+	w.Tasks = slices.DeleteFunc(slices.Clone(w.Containers), func(name string) bool { return alwaysRestarts(pod, name) })
 	return w
+}
+
+func alwaysRestarts(pod *corev1.Pod, container string) bool {
+	for c, kind := range podutil.ContainerIter(&pod.Spec, podutil.InitContainers|podutil.Containers) {
+		if c.Name != container {
+			continue
+		}
+		if c.RestartPolicy != nil {
+			return *c.RestartPolicy == corev1.ContainerRestartPolicyAlways
+		}
+		return kind == podutil.Containers && pod.Spec.RestartPolicy == corev1.RestartPolicyAlways
+	}
+	return false
 }
 
 // runOfCronJob matches the time with which a CronJob ends the names of its Jobs.
