@@ -102,7 +102,8 @@ func apiWrite(ctx context.Context, client *clientv3.Client, key string, size int
 }
 
 func problemOf(ctx context.Context, d *Datastore) error {
-	return maintenance.New(maintenance.Options{Room: d.Room(), Growth: d.Growth()}).Ready(ctx)
+	m := maintenance.New(maintenance.Options{Room: d.Room(), Growth: d.Growth()})
+	return errors.Join(m.Growing(), m.Ready(ctx))
 }
 
 func TestSQLiteWorksOnFullDisk(t *testing.T) {

@@ -3,7 +3,6 @@ package maintenance
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/datastore/growth"
 	"github.com/kelp-project/kelp/pkg/datastore/room"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
@@ -78,20 +78,24 @@ func (m *Manager) lastUsage() Usage {
 	return m.usage
 }
 
-// Ready returns an error if the datastore grows fast, rejects writes, or is nearly full. The cause comes first.
-func (m *Manager) Ready(context.Context) error {
-	var growing error
-	if m.opts.Growth != nil {
-		if culprit, isFast := m.opts.Growth.Culprit(m.now()); isFast {
-			growing = culprit.Problem()
-		}
+// Ready returns an error if the datastore rejects writes, or is nearly full.
+func (m *Manager) Ready(context.Context) error { return cmp.Or(m.rejection(), m.lastUsage().problem()) }
+
+// Growing returns a problem while the datastore grows fast. A client causes that, so the server stays ready.
+func (m *Manager) Growing() error {
+	if m.opts.Growth == nil {
+		return nil
 	}
-	return errors.Join(growing, cmp.Or(m.rejection(), m.lastUsage().problem()))
+	if culprit, isFast := m.opts.Growth.Culprit(m.now()); isFast {
+		return culprit.Problem()
+	}
+	return nil
 }
 
 // Watch checks this server's database and disk until ctx ends.
 func (m *Manager) Watch(ctx context.Context) error {
 	return m.repeat(ctx, func(ctx context.Context, client *clientv3.Client) error {
+		health.Report(ctx, health.DatastoreGrowsFast, m.Growing())
 		usage, err := m.readUsage(ctx, client)
 		if err != nil {
 			return err
