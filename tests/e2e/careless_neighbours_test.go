@@ -27,6 +27,9 @@ type badNeighbour struct {
 	// one, it has done that when something has stopped it.
 	worst   string
 	culprit culprit
+	// stallsHost is set if the kernel drops the page cache before it ends the neighbour. Probes then time out, so
+	// requests can fail meanwhile.
+	stallsHost bool
 }
 
 var (
@@ -46,7 +49,7 @@ var (
 	}
 	leaksMemory = badNeighbour{
 		name: "leaks", culprit: culprit{words: []string{"leaks", "memory"}},
-		script: `exec web leak 3000`,
+		script: `exec web leak 3000`, stallsHost: true,
 	}
 	// It logs up to 10 MB a second. The kubelet compresses a file at the second rotation.
 	floodsLog = badNeighbour{
@@ -90,6 +93,7 @@ func (n badNeighbour) objects(node string) (manifest, names string) {
 // moveIn runs the neighbour beside the database until it has done its worst, and removes it.
 func (n badNeighbour) moveIn(c *careless, t *testing.T) {
 	w := c.watchShop(t)
+	w.mayRefuse = n.stallsHost
 	before := w.room(t)
 	manifest, names := n.objects(c.home.Name)
 	c.admin().Apply(t, manifest)

@@ -22,6 +22,8 @@ type shopWatch struct {
 	*careless
 	began time.Time
 	pods  shopPods
+	// mayRefuse is set if failed requests are only counted.
+	mayRefuse bool
 }
 
 // watchShop must be called before a bad neighbour starts. It waits until the shop has settled.
@@ -48,7 +50,7 @@ func (w shopWatch) await(t *testing.T, what string, try func(context.Context) er
 
 func (w shopWatch) checkRequests(t *testing.T) {
 	t.Helper()
-	if refusals, _ := w.refusalsSince(w.began); len(refusals) > 0 {
+	if refusals, _ := w.refusalsSince(w.began); len(refusals) > 0 && !w.mayRefuse {
 		t.Fatalf("beside the neighbour, %d requests have failed; the disk has %+v percent left:\n%v",
 			len(refusals), w.room(t), errors.Join(refusals[:min(len(refusals), 5)]...))
 	}
@@ -70,8 +72,8 @@ func (w shopWatch) end(t *testing.T) {
 	if now := w.awaitPods(t, nil); !maps.Equal(now, w.pods) {
 		t.Errorf("beside the neighbour, pods of the shop were replaced or restarted:\nbefore: %v\nafter:  %v", w.pods, now)
 	}
-	if _, timeouts := w.refusalsSince(w.began); timeouts > 0 {
-		w.log(t, "    %d requests have timed out", timeouts)
+	if refusals, timeouts := w.refusalsSince(w.began); len(refusals)+timeouts > 0 {
+		w.log(t, "    %d requests have failed, and %d have timed out", len(refusals), timeouts)
 	}
 }
 
