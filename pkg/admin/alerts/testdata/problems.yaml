@@ -440,7 +440,7 @@
   object: gitea/data
   node: server-1
   cause: the volume of gitea/data fills its disk on node server-1, which was about to run out of <space>, so kelp has stopped the containers that write to it
-  remedy: 'pods can use the volume again when you free <2.0 GiB>: enlarge the disk; or delete what the application does not need from </var/lib/kelp/storage/pvc-4f1c_gitea_data>, on the node or with a pod of another name, but no files of a database; or delete the application and its claim, and purge that from the trash'
+  remedy: 'to end that, free <2.0 GiB>: enlarge the disk, or delete needless files, never those of a database, in </var/lib/kelp/storage/pvc-4f1c_gitea_data>'
 - code: volume-frozen
   object: gitea/data
   node: server-1

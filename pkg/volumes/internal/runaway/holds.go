@@ -72,9 +72,7 @@ func (h hold) problem(node string, level disk.Level) health.Problem {
 		h.Claim, node, h.Resource)
 	remedy := "the disk has room again, so pods can use the volume after a pause"
 	if lacking := h.lacks(level); lacking > 0 {
-		remedy = fmt.Sprintf("pods can use the volume again when you free %s: enlarge the disk; or delete what the application does not need from %s, "+
-			"on the node or with a pod of another name, but no files of a database; or delete the application and its claim, and purge that from the trash",
-			h.Resource.format(lacking), h.Dir)
+		remedy = fmt.Sprintf("to end that, free %s: enlarge the disk, or delete needless files, never those of a database, in %s", h.Resource.format(lacking), h.Dir)
 	}
 	return health.Problem{Code: health.VolumeFillsDisk, Object: h.Claim, Cause: cause, Remedy: remedy, Since: h.Since}
 }
