@@ -57,14 +57,17 @@ func takeAll(disk string) {
 	}
 }
 
-// keepFull fills a disk, and takes what becomes free until free is called.
-func keepFull(t *testing.T, disk string) (free func()) {
+// keepFull fills a disk, and takes what becomes free until free is called. It pauses while a lock is held.
+func keepFull(t *testing.T, disk string, pause *sync.Mutex) (free func()) {
 	takeAll(disk)
 	ctx, cancel := context.WithCancel(t.Context())
 	var writer sync.WaitGroup
 	writer.Go(func() {
 		_ = poll.Loop{Every: time.Millisecond}.Run(ctx, func(context.Context) error {
-			takeAll(disk)
+			if pause.TryLock() {
+				defer pause.Unlock()
+				takeAll(disk)
+			}
 			return nil
 		})
 	})
@@ -125,10 +128,21 @@ func TestMemberWorksOnFullDisk(t *testing.T) {
 func checkFullDisk(t *testing.T, disk string, open func() *Datastore) {
 	const deployment, configMaps = "/registry/deployments/shop/web", "/registry/configmaps/shop/"
 	var d *Datastore
+	var pause sync.Mutex
 	run := func(when string, do func(context.Context, *clientv3.Client) error) {
 		t.Helper()
 		d = open()
-		if err := d.WithClient(t.Context(), do); err != nil {
+		pause.Lock()
+		resume := sync.OnceFunc(pause.Unlock)
+		defer resume()
+		if d.Name() != "etcd" { // which frees the rest of its log for a moment, and loses it to a writer that is faster
+			resume()
+		}
+		err := d.WithClient(t.Context(), func(ctx context.Context, client *clientv3.Client) error {
+			resume()
+			return do(ctx, client)
+		})
+		if err != nil {
 			t.Fatalf("%s: %v", when, err)
 		}
 	}
@@ -141,7 +155,7 @@ func checkFullDisk(t *testing.T, disk string, open func() *Datastore) {
 	var free func()
 	created := 0
 	run("on a disk that fills", func(ctx context.Context, client *clientv3.Client) error {
-		free = keepFull(t, disk)
+		free = keepFull(t, disk, &pause)
 		if err := apiWrite(ctx, client, deployment, 200_000); err != nil { // so large that the guard looks at the disk
 			return err
 		}
