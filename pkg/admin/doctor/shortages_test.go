@@ -134,6 +134,16 @@ func TestEvictedCulpritIsNamedAfterItIsGone(t *testing.T) {
 	}
 }
 
+func TestPodsOfDeletedCulpritAreNoVictims(t *testing.T) {
+	t.Parallel()
+	n := newNeighbours("main")
+	n.evict("deleted-abc-x", "memory", "1048576Ki", 2*time.Minute)
+	n.event("deleted-abc-y", "Evicted", "The node had condition: [MemoryPressure]. ", time.Minute)
+	if r := Diagnose(*n.e); r.Count(finding.Problem) != 0 || r.Count(finding.Warning) != 1 {
+		t.Errorf("want only a warning, got %+v", r.Findings)
+	}
+}
+
 func TestSmallEvictedPodIsNoCulprit(t *testing.T) {
 	t.Parallel()
 	n := newNeighbours("main")

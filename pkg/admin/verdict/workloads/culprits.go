@@ -135,8 +135,9 @@ func addEvicted(e evidence.Evidence, g *finding.Groups, r finding.Resource, star
 	for _, l := range starved {
 		workload := l.owner(e)
 		key := fmt.Sprint("evicted from ", l.node, " for ", r)
-		hasFinding := strings.HasPrefix(l.workload, "Pod ") || g.HasName(key, workload)
-		if workload == culprit || hasFinding {
+		// A single pod has a finding of its own. If a pod is gone with its workload, nobody misses it.
+		hasNoWorkload := strings.HasPrefix(workload, "Pod ")
+		if workload == culprit || hasNoWorkload || g.HasName(key, workload) {
 			continue
 		}
 		f := finding.NewWarning(finding.SubjectPods, workload+" has lost a pod", fmt.Sprintf("node %s evicted it for lack of %s", l.node, r), solveShortage)
