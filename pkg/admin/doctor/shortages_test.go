@@ -144,6 +144,15 @@ func TestPodsOfDeletedCulpritAreNoVictims(t *testing.T) {
 	}
 }
 
+func TestContainerThatEndedInGoodOrderWasNotKilled(t *testing.T) {
+	t.Parallel()
+	n := newNeighbours("main")
+	n.good.pod(0).Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Reason: "OOMKilled", FinishedAt: ago(time.Minute)}
+	if r := Diagnose(*n.e); r.Count(finding.Problem)+r.Count(finding.Warning) != 0 {
+		t.Errorf("got %+v", r.Findings)
+	}
+}
+
 func TestSmallEvictedPodIsNoCulprit(t *testing.T) {
 	t.Parallel()
 	n := newNeighbours("main")
@@ -156,7 +165,7 @@ func TestKilledCulpritIsNamed(t *testing.T) {
 	t.Parallel()
 	n := newNeighbours("main")
 	n.press(corev1.NodeMemoryPressure)
-	n.bad.pod(0).Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Reason: "OOMKilled", FinishedAt: ago(time.Minute)}
+	n.bad.pod(0).Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Reason: "OOMKilled", ExitCode: 137, FinishedAt: ago(time.Minute)}
 	n.check(t, "Deployment shop/bad probably used the most", "MemoryPressure", "shop/good-0 is Pending")
 }
 

@@ -25,7 +25,7 @@ func checkRestarts(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string)
 			continue
 		}
 		since := e.Now.Sub(last.FinishedAt.Time)
-		lackedMemory := last.Reason == oomKilled && since < oomNotice
+		lackedMemory := endedForMemory(last) && since < oomNotice
 		recurs := failsAgainAndAgain(e, p, s)
 		if !lackedMemory && !recurs {
 			continue
