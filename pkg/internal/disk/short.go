@@ -22,3 +22,15 @@ func Short(dir string, need int64) (bool, error) {
 
 // FewInodes reports whether the reserve of a file system's inodes is in use.
 func FewInodes(free, total uint64) bool { return free < total/100*(EvictionPercent+marginPercent) }
+
+// Deficit returns the bytes and the inodes that are worth deleting data for: what the reserve of a file system lacks,
+// but at most a percent of that file system. An amount is not positive if its reserve is free.
+func Deficit(dir string) (bytes, inodes int64, _ error) {
+	space, err := Measure(dir)
+	if err != nil {
+		return 0, 0, err
+	}
+	_, files, err := Levels(dir, nil)
+	lacking := files.Total/100*(EvictionPercent+marginPercent) - files.Free
+	return min(-space.Spare(), space.Total/100), min(lacking, files.Total/100), err
+}

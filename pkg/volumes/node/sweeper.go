@@ -12,6 +12,7 @@ import (
 	"github.com/containerd/log"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -45,9 +46,10 @@ type Sweeper struct {
 	entries          []volumedir.Entry
 	deleted          map[string]time.Time // when the age was zero, by ID; only the monotonic reading counts
 	listed, modified time.Time
-	recorded         time.Time          // the last call of recordAges that wrote
-	refusals         map[string]refusal // by ID
-	inquiry          inquiry            // of this pass
+	recorded         time.Time              // the last call of recordAges that wrote
+	refusals         map[string]refusal     // by ID
+	sizes            map[string]disks.Share // by ID
+	inquiry          inquiry                // of this pass
 	nextRecall       time.Time
 	shortSince       time.Time // zero unless the last pass has found the disk short
 }
@@ -61,7 +63,7 @@ func NewSweeper(cfg config.Config) *Sweeper {
 
 // Sweeper returns a Sweeper of the machine that keeps entries for a time.
 func (m Machine) Sweeper(keep time.Duration) *Sweeper {
-	s := &Sweeper{reclaimer: m.reclaimer(), Ask: m.AskServers, refusals: map[string]refusal{}}
+	s := &Sweeper{reclaimer: m.reclaimer(), Ask: m.AskServers, refusals: map[string]refusal{}, sizes: map[string]disks.Share{}}
 	s.pressure = func() disk.Pressure { return disk.PressureOn(m.Paths.RunDir, m.Paths.LocalStorage) }
 	s.keep.Store(int64(keep))
 	return s
@@ -148,5 +150,6 @@ func (s *Sweeper) list(ctx context.Context, now time.Time) error {
 	}
 	s.deleted = deleted
 	maps.DeleteFunc(s.refusals, func(id string, _ refusal) bool { return deleted[id].IsZero() })
+	maps.DeleteFunc(s.sizes, func(id string, _ disks.Share) bool { return deleted[id].IsZero() })
 	return s.trash.Tidy(ctx, now.Add(-time.Hour))
 }

@@ -93,6 +93,10 @@ func (s *Sweeper) isTurnOfTrash(ctx context.Context, now time.Time) (bool, error
 // giveUpEntries deletes the oldest entries while space is short. The former data of claims that were created again
 // goes last.
 func (s *Sweeper) giveUpEntries(ctx context.Context, now time.Time) error {
+	isWorthIt, err := s.isWorthGivingUp(ctx, now)
+	if !isWorthIt {
+		return err
+	}
 	var failed []error
 	for _, isLastRound := range []bool{false, true} {
 		for i, e := range s.entries {

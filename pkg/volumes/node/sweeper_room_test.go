@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
 	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/tests/need"
 )
 
 // fillEntries gives each entry of the trash some data.
@@ -68,6 +70,40 @@ func TestOnlyCopyGoesAfterSupersededOnesTheStopAndTheBackups(t *testing.T) {
 	if problems := tracker.Problems(); len(problems) != 1 || problems[0].Object != "shop/deleted" {
 		t.Errorf("the problems are %v", problems)
 	}
+}
+
+func TestEntryGoesOnlyIfThatHelps(t *testing.T) {
+	need.Privileges(t)
+	s, left := sweeperWith(t)
+	storage := filepath.Dir(s.trash.Dir())
+	must(t, os.MkdirAll(storage, 0o700), unix.Mount("test", storage, "tmpfs", 0, "size=20M"))
+	t.Cleanup(func() { _ = unix.Unmount(storage, unix.MNT_DETACH) })
+	s.short = disk.Short
+	s.warn = func(context.Context, string) {}
+	create := func(claim string, bytes int) string {
+		dir := volumedir.Name("pvc-"+string(uuid.NewUUID()), "shop", claim)
+		must(t, os.Mkdir(filepath.Join(storage, dir), 0o777), os.WriteFile(filepath.Join(storage, dir, "file"), make([]byte, bytes), 0o600))
+		return dir
+	}
+	discard := func(dir string) error { return volumedir.At(storage).Discard(t.Context(), dir, volumedir.Origin{}) }
+	expect := func(when string, want ...string) {
+		t.Helper()
+		must(t, s.sweep(t.Context(), time.Now()))
+		if !slices.Equal(left(), want) {
+			t.Fatalf("%s, the trash has %q", when, left())
+		}
+	}
+	must(t, discard(create("small", 50<<10)))
+	large := create("large", 1<<20)
+	_ = os.WriteFile(storage+"/download", make([]byte, 20<<20), 0o600) // fills the disk
+	expect("on a full disk", "small")
+
+	if discard(large) == nil {
+		t.Fatal("the disk is not full")
+	}
+	expect("while a deleted claim waits for room")
+	must(t, discard(large))
+	expect("with an entry of more than a percent")
 }
 
 func TestTrashDoesNotWaitForBackupsWithoutEnd(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
+	"time"
 
 	"github.com/containerd/log"
 	"golang.org/x/sys/unix"
@@ -37,9 +39,21 @@ func (s Storage) Discard(ctx context.Context, name string, origin Origin) error 
 	return s.Release(name)
 }
 
+// blocked has the time at which each trash, by its directory, has last lacked the room to describe a deleted volume. A
+// full disk could not store that.
+var blocked sync.Map
+
+// BlocksDeletion reports whether the volume of a deleted claim waits for an older entry to go. The smallest entry makes
+// enough room for that.
+func (t Trash) BlocksDeletion() bool {
+	at, found := blocked.Load(t.dir)
+	return found && time.Since(at.(time.Time)) < time.Minute
+}
+
 // accept is put, for a volume. Deleting a claim is the way out of a full disk. So if not even the
 // description fits, and no older entry can make room, the volume of a deleted claim is deleted at once.
 func (t Trash) accept(ctx context.Context, dir string, e Entry) error {
+	blocked.Delete(t.dir)
 	err := t.put(dir, e)
 	isFull := errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
 	if !isFull || e.Reason != ClaimDeleted {
@@ -47,6 +61,7 @@ func (t Trash) accept(ctx context.Context, dir string, e Entry) error {
 	}
 	older, listErr := t.ListExpendable()
 	if listErr != nil || len(older) > 0 {
+		blocked.Store(t.dir, time.Now())
 		return errors.Join(err, listErr)
 	}
 	log.G(ctx).WithField("name", e.Claim).Warn("disk is full, deleting volume without the trash")
