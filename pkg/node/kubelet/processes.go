@@ -119,11 +119,11 @@ func (n processNode) SetLimit(ctx context.Context, cgroup string, limit int64) e
 	return err
 }
 
-// StopContainer stops a container with a short grace period, as an eviction does.
+// StopContainer kills a container. With a grace period, a Job could exit in good order and count as complete.
 func (n processNode) StopContainer(ctx context.Context, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, guardTimeout)
 	defer cancel()
-	if _, err := n.runtime.StopContainer(ctx, &cri.StopContainerRequest{ContainerId: id, Timeout: 1}); err != nil {
+	if _, err := n.runtime.StopContainer(ctx, &cri.StopContainerRequest{ContainerId: id}); err != nil {
 		return fmt.Errorf("stop container %s: %w", id, err)
 	}
 	return nil

@@ -81,6 +81,8 @@ func stopContainer(ctx context.Context, runtime cri.RuntimeServiceClient, c *cri
 
 // killContainer gives no grace period.
 func killContainer(ctx context.Context, runtime cri.RuntimeServiceClient, c *cri.Container) error {
+	ctx, cancel := context.WithTimeout(ctx, 4*runtimeTimeout)
+	defer cancel()
 	return stopWithin(ctx, runtime, c, 0)
 }
 
