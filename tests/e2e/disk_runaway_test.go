@@ -121,7 +121,7 @@ func (s runawayServer) deleteFiles(t *testing.T) {
 func (s runawayServer) fillFromHost(t *testing.T) {
 	defer s.checkUndisturbed(t)()
 	s.MustShell(t, fmt.Sprintf(fillFromHost, 8))
-	s.AwaitDiagnosis(t, scenario.PodUp, "warning", "running out of space", "growth is not in a claim", "used by files of the host")
+	s.AwaitDiagnosis(t, scenario.PodUp, "warning", "running out of space", "growth is outside the files", "used by other files, as of the host")
 	s.MustShell(t, "cd "+scenario.DataDir+"; fallocate -l $(($(stat -f -c '(%a-%b*56/1000)*%S' .))) storage/downloads/rest")
 	s.AwaitDiagnosis(t, scenario.PodUp, "warning", "former data of default/deleted before its time")
 	s.AwaitOutput(t, fmt.Sprintf(stateOfWriter, "restartCount"), "0")

@@ -61,7 +61,7 @@ func (d Disk) shortage() health.Problem {
 		}
 		name := string(s.Kind)
 		if s.Kind == Others {
-			name = "files of the host and of hostPath volumes"
+			name = "other files, as of the host or a hostPath"
 		}
 		parts = append(parts, fmt.Sprintf("%s (%s)", name, size))
 	}

@@ -85,7 +85,7 @@ func TestFullDiskNamesTheLargestVolumeOrTheHost(t *testing.T) {
 	await := watching(t, Dir{Path: dir, Role: Data})
 	shell(t, dir, `cd $D; mkdir -p storage/pvc-1_shop_large storage/pvc-2_shop_many storage/foreign
 		fallocate -l 3M storage/pvc-1_shop_large/db; fallocate -l 1M storage/pvc-2_shop_many/db; fallocate -l 5500K storage/foreign/download`)
-	await("used by files of the host and of hostPath volumes (5.4 MiB), volumes (4.0 MiB, of which shop/large has 3.0 MiB) |")
+	await("used by other files, as of the host or a hostPath (5.4 MiB), volumes (4.0 MiB, of which shop/large has 3.0 MiB) |")
 	shell(t, dir, "rm $D/storage/foreign/download; cd $D/storage/pvc-2_shop_many; touch $(seq 185)")
 	await("of which shop/many has 187)")
 }

@@ -5,6 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/node/podfiles"
 )
 
@@ -74,8 +75,7 @@ func (c container) lastEnd() *corev1.ContainerStateTerminated {
 }
 
 func (c container) lackedMemory() bool {
-	end := c.lastEnd()
-	return end != nil && end.Reason == "OOMKilled"
+	return evidence.EndedForMemory(c.lastEnd())
 }
 
 // startError returns why the runtime could not start the container, or "".

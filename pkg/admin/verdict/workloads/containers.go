@@ -54,7 +54,7 @@ func checkCrash(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, t 
 	case t == nil:
 	case t.Reason == "StartError":
 		cause = "it could not be started: " + startCause(p, s.Name, t.Message)
-	case t.Reason == oomKilled:
+	case evidence.EndedForMemory(t):
 		cause, advice = memoryCause(e, p, s, t.FinishedAt.Time)
 	case hookFailed(e, p, s.Name, t):
 		cause = "its postStart hook has failed, so the kubelet has stopped it"
@@ -74,7 +74,7 @@ func checkCrash(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, t 
 	}
 	causeIsKnown := false
 	if t != nil {
-		causeIsKnown = t.Reason == "StartError" || t.Reason == oomKilled || hookFailed(e, p, s.Name, t)
+		causeIsKnown = t.Reason == "StartError" || evidence.EndedForMemory(t) || hookFailed(e, p, s.Name, t)
 	}
 	endsNormally := t != nil && t.ExitCode == 0 && len(probes) == 0
 	if !causeIsKnown && !endsNormally {

@@ -118,7 +118,7 @@ func killedCulprit(e evidence.Evidence, n *corev1.Node) (f finding.Finding, work
 func killedForNode(e evidence.Evidence, p *corev1.Pod) (at time.Time, found bool) {
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		end := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-		if !endedForMemory(end) {
+		if !evidence.EndedForMemory(end) {
 			continue
 		}
 		// The kubelet reports SystemOOM also for the limit of a container.

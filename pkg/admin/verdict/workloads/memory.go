@@ -15,13 +15,6 @@ import (
 // oomKilled is the reason of a container that the kernel has killed for lack of memory.
 const oomKilled = "OOMKilled"
 
-// endedForMemory reports whether a lack of memory has ended a container. With cgroup v1, each container has that reason
-// after a kill in a cgroup above it, also if it later ends in good order.
-func endedForMemory(end *corev1.ContainerStateTerminated) bool {
-	const byTermination = 128 + 15 // SIGTERM
-	return end != nil && end.Reason == oomKilled && end.ExitCode != 0 && end.ExitCode != byTermination
-}
-
 // memoryCause returns whose memory was used up when a container was killed, and what to do. The kubelet
 // reports the same reason for the limit of a container, that of its pod, and the memory of the node.
 func memoryCause(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerStatus, killed time.Time) (cause, next string) {
@@ -110,7 +103,7 @@ func whyKilled(e evidence.Evidence, p *corev1.Pod) string {
 		return p.Status.Reason + ": " + p.Status.Message
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		if t := s.State.Terminated; t != nil && t.Reason == oomKilled {
+		if t := s.State.Terminated; evidence.EndedForMemory(t) {
 			cause, _ := memoryCause(e, p, s, t.FinishedAt.Time)
 			return "container " + s.Name + " was " + cause
 		}

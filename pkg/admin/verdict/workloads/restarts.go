@@ -25,7 +25,7 @@ func checkRestarts(e evidence.Evidence, p *corev1.Pod) (finding.Finding, string)
 			continue
 		}
 		since := e.Now.Sub(last.FinishedAt.Time)
-		lackedMemory := endedForMemory(last) && since < oomNotice
+		lackedMemory := evidence.EndedForMemory(last) && since < oomNotice
 		recurs := failsAgainAndAgain(e, p, s)
 		if !lackedMemory && !recurs {
 			continue
@@ -54,7 +54,7 @@ func failsAgainAndAgain(e evidence.Evidence, p *corev1.Pod, s corev1.ContainerSt
 	if s.RestartCount < minRepeats || last == nil || last.Reason == "Unknown" || s.State.Terminated != nil {
 		return false
 	}
-	if last.ExitCode == 0 && last.Reason != oomKilled && failedProbe(e, p, "Liveness") == "" {
+	if last.ExitCode == 0 && failedProbe(e, p, "Liveness") == "" {
 		return false // some workers end at intervals on purpose
 	}
 	_, sandbox := podutil.GetPodCondition(&p.Status, corev1.PodReadyToStartContainers)

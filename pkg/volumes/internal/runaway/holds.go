@@ -70,9 +70,14 @@ func (h hold) waiting(volumes []volume) (list []Writer) {
 func (h hold) problem(node string, level disk.Level) health.Problem {
 	cause := fmt.Sprintf("the volume of %s fills its disk on node %s, which was about to run out of %s, so kelp has stopped the containers that write to it",
 		h.Claim, node, h.Resource)
-	remedy := "the disk has room again, so pods can use the volume after a pause"
-	if lacking := h.lacks(level); lacking > 0 {
+	var remedy string
+	switch lacking := h.lacks(level); {
+	case level.Total == 0:
+		remedy = "kelp could not measure the disk: check that it is mounted and responds"
+	case lacking > 0:
 		remedy = fmt.Sprintf("to end that, free %s: enlarge the disk, or delete needless files, never those of a database, in %s", h.Resource.format(lacking), h.Dir)
+	default:
+		remedy = "enough was freed, so pods can use the volume again after a pause"
 	}
 	return health.Problem{Code: health.VolumeFillsDisk, Object: h.Claim, Cause: cause, Remedy: remedy, Since: h.Since}
 }

@@ -127,7 +127,7 @@ func TestSlowWriterStopsOnlyMinutesBeforeTheThreshold(t *testing.T) {
 
 func TestWhoIsStopped(t *testing.T) {
 	t.Parallel()
-	const elsewhere = "is not in a claim"
+	const elsewhere = "is outside the files"
 	fast, slow := steadily(100*mb), steadily(mb/2)
 	for name, c := range map[string]struct {
 		writers        map[string]writing

@@ -160,7 +160,7 @@ func (w *watch) noteCause(r resource, culprits []volume) {
 	for _, v := range culprits {
 		claims = append(claims, v.claim)
 	}
-	w.cause = "most of its recent growth is not in a claim, but in files of the host, a hostPath, images or pods"
+	w.cause = "most of its recent growth is outside the files of the claims that pods write to"
 	if len(claims) > 0 {
 		w.cause = "most of its recent growth is in the volume of " + strings.Join(claims, " and of ")
 	}
