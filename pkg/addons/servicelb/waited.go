@@ -96,7 +96,8 @@ func (v view) waitsAfter(s *corev1.Service, conflicts []conflict) waits {
 	}
 	for _, c := range conflicts {
 		// A Service that waits only for a further address of a node had the port before the process.
-		if n := nodes[c.node]; n != nil && !hasInternalAddress(s, n) && !after.has(c.port, c.node) {
+		n := nodes[c.node]
+		if n != nil && !hasInternalAddress(s, n) && !after.has(c.port, c.node) {
 			after[wait{c.port, c.node}] = true
 		}
 	}

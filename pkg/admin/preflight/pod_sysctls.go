@@ -22,8 +22,9 @@ func checkPodSysctls(byPath, detached error) []Finding {
 	if byPath != nil || !errors.Is(detached, unix.EACCES) {
 		return nil
 	}
-	return []Finding{failure("security modules", "the AppArmor profile of this container does not let runc change the kernel settings of pods, so no pod can start",
-		"on the host of the container, upgrade to lxc-pve 6.0.5-2 or Incus 6.19, or correct the profile; then restart the container")}
+	const cause = "the AppArmor profile of this container does not let runc change the kernel settings of pods, so no pod can start"
+	const remedy = "on the host of the container, upgrade to lxc-pve 6.0.5-2 or Incus 6.19, or correct the profile; then restart the container"
+	return []Finding{failure("security modules", cause, remedy)}
 }
 
 // openInDetachedProc returns nil if it cannot mount /proc, because runc then uses another way.

@@ -26,7 +26,8 @@ type Room struct {
 // that. It may release its space soon, and a deleted backup would not return.
 func (r Room) isCrowded() bool {
 	isOvertaken := r.Pressure.Falling && r.Backups > r.half()
-	return r.Shared && (r.Pressure.Held || isOvertaken)
+	hasRival := r.Pressure.Held || isOvertaken
+	return r.Shared && hasRival
 }
 
 // MayDelete reports whether old backups may go to make room. On a crowded disk, only its reserve justifies that.

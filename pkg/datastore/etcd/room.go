@@ -30,7 +30,8 @@ func (f files) Reserve(d room.Disk) (left int64) {
 	f.postponeSnapshots(d.Full)
 	if d.InPlace {
 		db := f.server.Backend()
-		size, inUse := db.Size(), db.SizeInUse()
+		size := db.Size()
+		inUse := db.SizeInUse()
 		allocated := room.AllocateFile(datadir.ToBackendFileName(f.dir), size, size+d.Room)
 		// A large value needs adjacent pages, so free pages count only as far as small changes need them.
 		reusable := min(size-inUse, d.Room/8)

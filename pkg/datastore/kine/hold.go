@@ -106,7 +106,8 @@ func hasLog(file string) (bool, error) {
 	}
 	defer log.Close()
 	header := make([]byte, logHeaderBytes)
-	if _, err := log.ReadAt(header, 0); err != nil && !errors.Is(err, io.EOF) {
+	_, err = log.ReadAt(header, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
 		return false, fmt.Errorf("read log of database: %w", err)
 	}
 	return !bytes.Equal(header, make([]byte, logHeaderBytes)), nil

@@ -84,7 +84,8 @@ func (g *Guard) Intercept(ctx context.Context, request any, _ *grpc.UnaryServerI
 		return nil, errNoRoom
 	}
 	answer, err := handler(ctx, request)
-	if txn, isTxn := answer.(*etcdserverpb.TxnResponse); err == nil && isTxn && !txn.GetSucceeded() {
+	txn, isTxn := answer.(*etcdserverpb.TxnResponse)
+	if err == nil && isTxn && !txn.GetSucceeded() {
 		return answer, nil // a conflict writes nothing
 	}
 	g.record(w, err, time.Now())
@@ -98,7 +99,8 @@ func (g *Guard) record(w Write, err error, now time.Time) {
 		}
 		return
 	}
-	if last := g.failure.Load(); last != nil && now.Sub(last.At) >= failureLasts {
+	last := g.failure.Load()
+	if last != nil && now.Sub(last.At) >= failureLasts {
 		g.failure.CompareAndSwap(last, nil)
 	}
 	if g.Written != nil {

@@ -94,7 +94,8 @@ func (g Guard) checkPods(ctx context.Context, told warnings) error {
 		if u.cgroup != p.cgroup {
 			message = fmt.Sprintf("a container uses %d processes and threads, and its limit, usually systemd's DefaultTasksMax, is %d", u.current, u.limit)
 		}
-		if known := g.Node.Pod(p.uid); known != nil && told.isDue(p.uid, time.Now()) {
+		known := g.Node.Pod(p.uid)
+		if known != nil && told.isDue(p.uid, time.Now()) {
 			g.Node.Warn(ctx, known, NearLimit, message)
 		}
 	}
@@ -150,7 +151,8 @@ func (g Guard) largestOfLargestWorkload() (largest pod, known *corev1.Pod, sum i
 			continue
 		}
 		key := p.uid
-		if owner := metav1.GetControllerOf(object); owner != nil && owner.Kind != "Node" {
+		owner := metav1.GetControllerOf(object)
+		if owner != nil && owner.Kind != "Node" {
 			key = owner.UID
 		}
 		if all[key] == nil {

@@ -54,7 +54,8 @@ func ofDisk(e evidence.Evidence, f finding.Finding) finding.Finding {
 		machines = f.Affected
 	}
 	for _, name := range machines {
-		lacks, culprit := finding.Lacks(name, finding.Space), finding.Culprit(name, finding.Space)
+		lacks := finding.Lacks(name, finding.Space)
+		culprit := finding.Culprit(name, finding.Space)
 		switch f.Code {
 		case health.VolumeFillsDisk:
 			f = f.Shows(lacks, culprit, finding.VolumeHeld(f.Object))

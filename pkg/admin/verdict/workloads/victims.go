@@ -39,7 +39,8 @@ var (
 // starvedOf returns what a node lacked, according to the message of an eviction or a rejection. It returns nothing
 // for a pod that has exceeded its own limit.
 func starvedOf(message string) (list []finding.Resource) {
-	low, conditions := nodeWasLow.FindStringSubmatch(message), nodeHadCondition.FindStringSubmatch(message)
+	low := nodeWasLow.FindStringSubmatch(message)
+	conditions := nodeHadCondition.FindStringSubmatch(message)
 	for _, p := range pressures {
 		wasEvicted := low != nil && slices.Contains(p.names, low[1])
 		wasRejected := conditions != nil && strings.Contains(conditions[1], string(p.condition))
@@ -84,7 +85,8 @@ func needsRoom(e evidence.Evidence, p *corev1.Pod, f finding.Finding, kind strin
 	if p.Spec.NodeName == "" {
 		for i := range e.Cluster.Nodes {
 			for _, lack := range pressures {
-				if n := &e.Cluster.Nodes[i]; strings.Contains(f.Cause, "untolerated taints") && lack.isOn(n) {
+				n := &e.Cluster.Nodes[i]
+				if strings.Contains(f.Cause, "untolerated taints") && lack.isOn(n) {
 					needs = append(needs, finding.Lacks(n.Name, lack.resource))
 				}
 			}

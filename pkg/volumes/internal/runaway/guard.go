@@ -126,7 +126,8 @@ func (g *Guard) takeCounts() {
 	defer g.mu.Unlock()
 	for _, c := range g.counted {
 		c.watch.addCount(c, time.Now())
-		if h, isHeld := g.holds.current[c.dir]; isHeld && c.err == nil {
+		h, isHeld := g.holds.current[c.dir]
+		if isHeld && c.err == nil {
 			g.holds.current[c.dir] = h.count(c.of(h.Resource))
 			g.isUnsaved = true
 		}
