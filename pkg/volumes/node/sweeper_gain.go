@@ -18,7 +18,7 @@ func (s *Sweeper) isWorthGivingUp(ctx context.Context, now time.Time) (bool, err
 		return false, err
 	}
 	isMeasuredShort := bytes > 0 || inodes > 0
-	if !isMeasuredShort || s.trash.BlocksDeletion() {
+	if !isMeasuredShort {
 		return true, nil
 	}
 	var gain disks.Share

@@ -94,8 +94,11 @@ func (s *Sweeper) isTurnOfTrash(ctx context.Context, now time.Time) (bool, error
 // goes last.
 func (s *Sweeper) giveUpEntries(ctx context.Context, now time.Time) error {
 	isWorthIt, err := s.isWorthGivingUp(ctx, now)
-	if !isWorthIt {
+	if err != nil {
 		return err
+	}
+	if !isWorthIt && !s.trash.TakeRequestForRoom() {
+		return nil
 	}
 	var failed []error
 	for _, isLastRound := range []bool{false, true} {
@@ -109,8 +112,12 @@ func (s *Sweeper) giveUpEntries(ctx context.Context, now time.Time) error {
 			}
 			fate := s.fateOf(ctx, s.entries[i:], now, true)
 			isItsRound := fate.Kind != volumedir.LastResort || isLastRound
-			if fate.Allows(true) && isItsRound {
-				failed = append(failed, s.giveUp(ctx, e, fate, now))
+			if !fate.Allows(true) || !isItsRound {
+				continue
+			}
+			failed = append(failed, s.giveUp(ctx, e, fate, now))
+			if !isWorthIt { // a single entry makes room for the description of a new entry
+				return errors.Join(failed...)
 			}
 		}
 	}

@@ -93,15 +93,16 @@ func TestEntryGoesOnlyIfThatHelps(t *testing.T) {
 			t.Fatalf("%s, the trash has %q", when, left())
 		}
 	}
-	must(t, discard(create("small", 50<<10)))
+	must(t, discard(create("older", 50<<10)), discard(create("small", 50<<10)))
 	large := create("large", 1<<20)
 	_ = os.WriteFile(storage+"/download", make([]byte, 20<<20), 0o600) // fills the disk
-	expect("on a full disk", "small")
+	expect("on a full disk", "older", "small")
 
 	if discard(large) == nil {
 		t.Fatal("the disk is not full")
 	}
-	expect("while a deleted claim waits for room")
+	expect("while a deleted claim waits for room", "small")
+	expect("until its next attempt", "small")
 	must(t, discard(large))
 	expect("with an entry of more than a percent")
 }

@@ -43,10 +43,10 @@ func (s Storage) Discard(ctx context.Context, name string, origin Origin) error 
 // full disk could not store that.
 var blocked sync.Map
 
-// BlocksDeletion reports whether the volume of a deleted claim waits for an older entry to go. The smallest entry makes
-// enough room for that.
-func (t Trash) BlocksDeletion() bool {
-	at, found := blocked.Load(t.dir)
+// TakeRequestForRoom reports whether the volume of a deleted claim waits for an older entry to go. It is true only once
+// for each attempt to move that volume to the trash.
+func (t Trash) TakeRequestForRoom() bool {
+	at, found := blocked.LoadAndDelete(t.dir)
 	return found && time.Since(at.(time.Time)) < time.Minute
 }
 
