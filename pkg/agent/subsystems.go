@@ -11,8 +11,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/alerts"
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/join"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"

@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/addons"
+	"github.com/kelp-project/kelp/pkg/admin/checks/addons"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/pki"

@@ -8,13 +8,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/process"
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/remote"
 	"github.com/kelp-project/kelp/pkg/admin/supportbundle"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/process"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/cluster/token"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -52,18 +52,18 @@ func runDoctor(c *cli.Context) error {
 	}
 	cfg, _, err := LoadConfig(c)
 	invalid := ""
-	var late []finding.Finding
+	var late []issue.Issue
 	if err != nil {
 		invalid = err.Error()
 		if errors.As(err, new(*config.MissingAddressError)) {
 			invalid = ""
-			late = []finding.Finding{process.MissingAddress(err)}
+			late = []issue.Issue{process.MissingAddress(err)}
 		}
 		if last, _, lastErr := lastConfig(cfg); lastErr == nil { // else the settings that could be read
 			cfg = last
 		}
 	}
-	e := evidence.Collect(c.Context, cfg, invalid, func() []finding.Finding { return append(late, hostFindings(cfg)...) })
+	e := observe.Collect(c.Context, cfg, invalid, func() []issue.Issue { return append(late, hostFindings(cfg)...) })
 	e = e.ForUser(c.Context, remote.User())
 	if e.Server && e.API.Available() {
 		if err := doctor.ReadChanges(c.Context, &e, remote.User()); err != nil {
@@ -94,14 +94,14 @@ func runDoctor(c *cli.Context) error {
 
 // problemsOf returns an error if a report has problems.
 func problemsOf(report doctor.Report) error {
-	if report.Count(finding.Problem) > 0 {
+	if report.Count(issue.Problem) > 0 {
 		return quiet{errors.New(""), notReady} // the last line of the report says why
 	}
 	return nil
 }
 
 // hostFindings returns the preflight checks that did not pass, and the number of those that did.
-func hostFindings(cfg config.Config) []finding.Finding {
+func hostFindings(cfg config.Config) []issue.Issue {
 	role := preflight.Server
 	if keys, err := bundle.Installed(cfg.Paths()); err == nil && !keys && !datastore.HasCluster(cfg) {
 		_, joined, _ := membership.Read(cfg.Paths())
@@ -112,16 +112,16 @@ func hostFindings(cfg config.Config) []finding.Finding {
 	}
 	report := preflight.Inspect(cfg, role)
 	passed := 0
-	var list []finding.Finding
+	var list []issue.Issue
 	for _, f := range report.Findings {
-		if f.Level == finding.Good {
+		if f.Level == issue.Good {
 			passed++
 		}
-		if f.Level != finding.Good || f.Subject == preflight.ProxyCheck { // which explains other findings
+		if f.Level != issue.Good || f.Subject == preflight.ProxyCheck { // which explains other findings
 			list = append(list, f)
 		}
 	}
-	return append(list, finding.Finding{Level: finding.Good, Subject: "machine", Text: fmt.Sprintf("%d of %d checks passed", passed, len(report.Findings))})
+	return append(list, issue.Issue{Level: issue.Good, Subject: "machine", Text: fmt.Sprintf("%d of %d checks passed", passed, len(report.Findings))})
 }
 
 // componentArguments returns the output of kelp args for the support bundle.

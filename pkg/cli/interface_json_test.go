@@ -11,11 +11,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/admin/status"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
 	"github.com/kelp-project/kelp/pkg/backup/objects"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/status"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 )
 
 // printVisible prints what the user's own permissions show, after a server has refused the command.
@@ -20,7 +20,7 @@ func (r remoteCall) printVisible(ctx context.Context, stdout, stderr io.Writer, 
 	if !slices.Contains([]string{"status", "doctor", "node list"}, command) {
 		return refusal
 	}
-	visible, err := evidence.CollectVisible(ctx, r.client.Config, r.client.Namespace)
+	visible, err := observe.CollectVisible(ctx, r.client.Config, r.client.Namespace)
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/status"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -20,7 +20,7 @@ func TestPrintStatus(t *testing.T) {
 		Started: time.Now(), Components: []supervisor.Status{{Name: names.APIServer, State: supervisor.Ready, Since: time.Now()}},
 	}}
 	cluster := status.Cluster{Leader: "b", Nodes: []status.Node{{Name: "main", Server: true, Ready: true, State: "ready", Version: "v1"}}}
-	cluster.Verdicts = verdict.List{{Category: verdict.Machine, Name: "main", State: verdict.Ready}}
+	cluster.Verdicts = issue.Verdicts{{Category: issue.Machine, Name: "main", State: issue.Ready}}
 
 	var out bytes.Buffer
 	if err := printStatus(&out, "json", st, cluster); err != nil {

@@ -13,8 +13,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -23,12 +23,12 @@ import (
 func doctorFindsWebhook(t testing.TB, p *plane, cfg config.Config, client kubernetes.Interface) {
 	t.Helper()
 	cfg.Components.DisableAgent = true // there is no pod network
-	collect := func() evidence.Evidence {
-		return evidence.Collect(p.ctx, cfg, "", func() []finding.Finding { return nil })
+	collect := func() observe.Evidence {
+		return observe.Collect(p.ctx, cfg, "", func() []issue.Issue { return nil })
 	}
-	has := func(e evidence.Evidence, subject, text string) bool {
+	has := func(e observe.Evidence, subject, text string) bool {
 		for _, f := range doctor.Diagnose(e).Findings {
-			if f.Level == finding.Problem && f.Subject == subject && strings.Contains(f.Text+" "+f.Cause, text) {
+			if f.Level == issue.Problem && f.Subject == subject && strings.Contains(f.Text+" "+f.Cause, text) {
 				return true
 			}
 		}

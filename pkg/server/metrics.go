@@ -3,8 +3,8 @@ package server
 import (
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
 	"github.com/kelp-project/kelp/pkg/cluster/loadbalancer"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"

@@ -52,7 +52,7 @@ func calledName(n ast.Node) string {
 
 // givesAdvice reports whether the doctor prints the commands of a file.
 func givesAdvice(s source) bool {
-	dirs := []string{"pkg/admin/doctor/", "pkg/admin/verdict/", "pkg/admin/internal/suggest/", "pkg/health/"}
+	dirs := []string{"pkg/admin/doctor/", "pkg/admin/checks/", "pkg/admin/explain/", "pkg/admin/issue/", "pkg/admin/judge/", "pkg/admin/observe/", "pkg/admin/internal/suggest/", "pkg/health/"}
 	return !s.test() && slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(s.path, dir) })
 }
 

@@ -9,17 +9,17 @@ import (
 // goroutines lists the files with go statements, and how each goroutine ends. Do not add to it:
 // make long-running code a component.
 var goroutines = map[string]string{
-	"pkg/node/proxy/component.go":           "upstream's Run waits for ever on channels that are nil",
-	"pkg/supervisor/stop.go":                "ends with the components that it waits for",
-	"pkg/supervisor/retry.go":               "the function waits for it, unless the component asked for the end of the process on it",
-	"pkg/supervisor/abandon.go":             "the function waits for it, unless the process stops while the component starts",
-	"pkg/process/localapi/server.go":        "ends with Close",
-	"pkg/process/process.go":                "waits for the second signal, as long as the process lives",
-	"pkg/admin/preflight/kernel.go":         "a thread that is thrown away; the function waits for it",
-	"pkg/admin/preflight/fsync.go":          "the function waits for it, but on a disk that hangs: nothing ends a write to that",
-	"pkg/admin/verdict/evidence/collect.go": "the function waits for it, but on a disk that hangs: nothing ends a read from that",
-	"pkg/controlplane/listener/server.go":   "Run waits for it",
-	"pkg/internal/disk/hang.go":             "the function waits for it, but on a disk that hangs: nothing ends a call to that",
+	"pkg/node/proxy/component.go":         "upstream's Run waits for ever on channels that are nil",
+	"pkg/supervisor/stop.go":              "ends with the components that it waits for",
+	"pkg/supervisor/retry.go":             "the function waits for it, unless the component asked for the end of the process on it",
+	"pkg/supervisor/abandon.go":           "the function waits for it, unless the process stops while the component starts",
+	"pkg/process/localapi/server.go":      "ends with Close",
+	"pkg/process/process.go":              "waits for the second signal, as long as the process lives",
+	"pkg/admin/preflight/kernel.go":       "a thread that is thrown away; the function waits for it",
+	"pkg/admin/preflight/fsync.go":        "the function waits for it, but on a disk that hangs: nothing ends a write to that",
+	"pkg/admin/observe/collect.go":        "the function waits for it, but on a disk that hangs: nothing ends a read from that",
+	"pkg/controlplane/listener/server.go": "Run waits for it",
+	"pkg/internal/disk/hang.go":           "the function waits for it, but on a disk that hangs: nothing ends a call to that",
 }
 
 func TestNoStrayGoroutines(t *testing.T) {

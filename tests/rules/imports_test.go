@@ -96,7 +96,7 @@ func TestOnlyCommandsImportTheDoctor(t *testing.T) {
 		}
 		for _, imported := range s.imports() {
 			if strings.HasPrefix(imported, doctor) {
-				t.Errorf("%s imports %s: take the verdicts from pkg/admin/verdict", s.path, imported)
+				t.Errorf("%s imports %s: take the verdicts from pkg/admin/issue", s.path, imported)
 			}
 		}
 	}

@@ -35,7 +35,7 @@ var constructors = map[string][]string{
 }
 
 func makesFindings(s source) bool {
-	dirs := []string{"pkg/admin/doctor/", "pkg/admin/verdict/", "pkg/admin/preflight/"}
+	dirs := []string{"pkg/admin/doctor/", "pkg/admin/checks/", "pkg/admin/explain/", "pkg/admin/issue/", "pkg/admin/judge/", "pkg/admin/observe/", "pkg/admin/preflight/"}
 	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(s.path, dir) })
 }
 

@@ -22,7 +22,7 @@ type tie struct {
 
 // ties lists them by kelp's file.
 var ties = map[string][]tie{
-	"pkg/admin/verdict/workloads/mounters.go": {
+	"pkg/admin/checks/workloads/mounters.go": {
 		{"mount-utils/mount_linux.go", `Mounting arguments: %s\nOutput: %s`, false},
 		{"kubernetes/pkg/volume/csi/csi_client.go", "not found in the list of registered CSI drivers", true},
 		{"kubernetes/pkg/volume/csi/csi_attacher.go", "timed out waiting for external-attacher of", true},

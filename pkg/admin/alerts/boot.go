@@ -1,7 +1,7 @@
 package alerts
 
 import (
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -14,11 +14,11 @@ func (v view) bootExplains(a alert) bool {
 			return v.boots(v.self)
 		}
 		return v.boots(a.Node)
-	case verdict.EtcdMemberFailing:
+	case issue.EtcdMemberFailing:
 		return v.boots(a.Object)
-	case verdict.NodeLost:
+	case issue.NodeLost:
 		return a.Object == v.self && v.boots(v.self)
-	case verdict.APIUnavailable, verdict.AddressUnheld, verdict.SiteDown, verdict.WorkloadDown, verdict.ServiceDown, verdict.ClusterProblem:
+	case issue.APIUnavailable, issue.AddressUnheld, issue.SiteDown, issue.WorkloadDown, issue.ServiceDown, issue.ClusterProblem:
 		return v.boots(v.self)
 	}
 	return false

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -22,11 +22,11 @@ func TestBootDelaysOnlyTheAlertsThatItExplains(t *testing.T) {
 	}{
 		"a slow boot":           {health.ComponentNotReady, "one", 1, 2, 3},
 		"of an agent":           {health.ComponentNotReady, "agent", 1, 2, 3},
-		"with a site":           {verdict.SiteDown, "one", 1, 2, 3},
+		"with a site":           {issue.SiteDown, "one", 1, 2, 3},
 		"a boot without an end": {health.ComponentNotReady, "one", 1, never, 6},
 		"kelp keeps restarting": {health.ComponentNotReady, "one", 2, never, 1},
 		"a failing disk":        {health.DiskFailing, "one", 1, never, 1},
-		"another machine boots": {verdict.SiteDown, "agent", 1, never, 1},
+		"another machine boots": {issue.SiteDown, "agent", 1, never, 1},
 	} {
 		s := newStory(t, config.AlertText)
 		state := supervisor.Snapshot{Started: s.now}
@@ -35,7 +35,7 @@ func TestBootDelaysOnlyTheAlertsThatItExplains(t *testing.T) {
 				state.ReadyAfter = (time.Duration(minute) * time.Minute).Seconds()
 			}
 			o := observation{self: "one"}
-			o.machines.List = []evidence.Machine{{Name: c.machine, Report: evidence.Report{Booting: evidence.IsBooting(state, c.starts, s.now)}}}
+			o.machines.List = []observe.Machine{{Name: c.machine, Report: observe.Report{Booting: observe.IsBooting(state, c.starts, s.now)}}}
 			o.survey.Reported = map[string][]health.Problem{c.machine: {{Code: c.code}}}
 			s.minute(o)
 			if sent := len(s.received) > 0; sent != (minute == c.alerts) {

@@ -3,8 +3,8 @@ package alerts
 import (
 	"slices"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/health"
 )
@@ -19,19 +19,19 @@ func (v view) covers(a alert) bool {
 	}
 	switch a.Source {
 	case fromSurvey:
-		_, lost := v.problems[alert{Code: verdict.NodeLost, Object: a.Object}.key()]
-		needsNode := a.Code == verdict.NodePressure || a.Code == verdict.CheckFailed || a.Code == verdict.EtcdMemberFailing
+		_, lost := v.problems[alert{Code: issue.NodeLost, Object: a.Object}.key()]
+		needsNode := a.Code == issue.NodePressure || a.Code == issue.CheckFailed || a.Code == issue.EtcdMemberFailing
 		hidden := lost && needsNode
 		return v.survey.Covers(a.Code) && !hidden
 	case fromLeader:
-		_, unwatched := v.problems[alert{Code: verdict.CheckFailed, Object: a.Object}.key()]
-		return !v.newTerm && !unwatched && !v.survey.Has(verdict.APIUnavailable) && v.hasChecked(v.leader(), a)
+		_, unwatched := v.problems[alert{Code: issue.CheckFailed, Object: a.Object}.key()]
+		return !v.newTerm && !unwatched && !v.survey.Has(issue.APIUnavailable) && v.hasChecked(v.leader(), a)
 	}
 	return v.hasChecked(a.Node, a)
 }
 
 func (v view) wasRemoved(machine string) bool {
-	return v.survey.Covers(verdict.NodeLost) && !slices.Contains(v.survey.Nodes, machine)
+	return v.survey.Covers(issue.NodeLost) && !slices.Contains(v.survey.Nodes, machine)
 }
 
 // awaitsSuccess reports whether an alert is about attempts that have failed, and none has succeeded since.
@@ -40,12 +40,12 @@ func (v view) awaitsSuccess(a alert) bool {
 	switch {
 	case isOfSchedule(a.Code):
 		return !v.survey.SnapshotsOff && !v.survey.LastSnapshot.After(a.LastSnapshot)
-	case a.Code == verdict.VolumeLost:
+	case a.Code == issue.VolumeLost:
 		return slices.Contains(v.survey.Recovering, a.Object)
-	case a.Code == verdict.ServiceDown:
+	case a.Code == issue.ServiceDown:
 		return slices.Contains(v.survey.Unanswered, a.Object)
 	case a.Code == health.VolumeRecreated: // a new leader cannot see the trash of a silent node
-		return slices.ContainsFunc(v.machines.List, func(m evidence.Machine) bool { return m.Err != "" })
+		return slices.ContainsFunc(v.machines.List, func(m observe.Machine) bool { return m.Err != "" })
 	case a.isOfRequests():
 		newestPod, unvisited := v.survey.Unvisited[a.Object]
 		return unvisited && newestPod.Before(a.Started)
@@ -60,11 +60,11 @@ func (v view) hasChecked(machine string, a alert) bool {
 	if !found || m.Err != "" || slices.Contains(m.Report.Unsettled, a.Component) {
 		return false
 	}
-	if a.Component == "" && m.Report.Uptime > 0 && m.Report.Uptime < evidence.SettleTime { // an earlier release has recorded none
+	if a.Component == "" && m.Report.Uptime > 0 && m.Report.Uptime < observe.SettleTime { // an earlier release has recorded none
 		return false
 	}
 	return !slices.ContainsFunc(m.Report.Problems, func(p health.Problem) bool {
-		isBlind := p.Code == verdict.CheckFailed || p.Code == health.DiskUnresponsive
+		isBlind := p.Code == issue.CheckFailed || p.Code == health.DiskUnresponsive
 		bothOfSurvey := p.Component == "" && a.Component == ""
 		sameCheck := p.Object == a.Object || bothOfSurvey
 		return isBlind && sameCheck
@@ -76,4 +76,4 @@ func isOfSchedule(code health.Code) bool {
 }
 
 // isOfRequests reports whether an alert is about what the visitors of a site have got.
-func (a alert) isOfRequests() bool { return a.Code == verdict.SiteDown && a.Component == names.Gateway }
+func (a alert) isOfRequests() bool { return a.Code == issue.SiteDown && a.Component == names.Gateway }

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -16,29 +16,29 @@ import (
 
 func TestAlertEndsOnlyOnEvidence(t *testing.T) {
 	t.Parallel()
-	var none evidence.Evidence
+	var none observe.Evidence
 	now := time.Now()
 	hangs := agentHas(health.Problem{Code: health.DiskFailing, Object: "/mnt", Component: "disks"})
-	restarted := evidence.ReportOf(supervisor.Snapshot{Components: []supervisor.Status{{Name: "disks", State: supervisor.Ready, Started: now}}}, now)
+	restarted := observe.ReportOf(supervisor.Snapshot{Components: []supervisor.Status{{Name: "disks", State: supervisor.Ready, Started: now}}}, now)
 	late := func(object, component string) observation {
-		return agentHas(health.Problem{Code: verdict.CheckFailed, Object: object, Component: component, Severity: health.Warning})
+		return agentHas(health.Problem{Code: issue.CheckFailed, Object: object, Component: component, Severity: health.Warning})
 	}
-	saved := evidence.Evidence{Now: now}
+	saved := observe.Evidence{Now: now}
 	saved.Cluster.Snapshots = []apis.Snapshot{{Spec: apis.SnapshotSpec{Created: now}, Status: apis.SnapshotStatus{State: apis.SnapshotGood}}}
 	site := func(unvisited map[string]time.Time, problems ...health.Problem) observation {
-		return observation{survey: verdict.Survey{Checked: []health.Code{verdict.SiteDown}, Problems: problems, Unvisited: unvisited}}
+		return observation{survey: issue.Survey{Checked: []health.Code{issue.SiteDown}, Problems: problems, Unvisited: unvisited}}
 	}
 	service := func(unanswered []string, problems ...health.Problem) observation {
-		return observation{survey: verdict.Survey{Checked: []health.Code{verdict.ServiceDown}, Problems: problems, Unanswered: unanswered}}
+		return observation{survey: issue.Survey{Checked: []health.Code{issue.ServiceDown}, Problems: problems, Unanswered: unanswered}}
 	}
-	refuses := service(nil, health.Problem{Code: verdict.ServiceDown, Object: "broker"})
-	siteFails := site(nil, health.Problem{Code: verdict.SiteDown, Object: "shop", Component: names.Gateway})
+	refuses := service(nil, health.Problem{Code: issue.ServiceDown, Object: "broker"})
+	siteFails := site(nil, health.Problem{Code: issue.SiteDown, Object: "shop", Component: names.Gateway})
 
 	for name, c := range map[string]struct{ broken, blind, mended observation }{
-		"the machine is silent":     {hangs, observed(none, evidence.Machine{Name: "agent", Err: "timeout"}), agentHas()},
-		"kelp keeps restarting":     {hangs, observed(none, evidence.Machine{Name: "agent", Report: restarted}), agentHas()},
+		"the machine is silent":     {hangs, observed(none, observe.Machine{Name: "agent", Err: "timeout"}), agentHas()},
+		"kelp keeps restarting":     {hangs, observed(none, observe.Machine{Name: "agent", Report: restarted}), agentHas()},
 		"the disk is not checked":   {hangs, late("/mnt", "disks"), late("/other", "disks")},
-		"the survey is late":        {agentHas(health.Problem{Code: verdict.CertificateExpiring}), late("machine", ""), agentHas()},
+		"the survey is late":        {agentHas(health.Problem{Code: issue.CertificateExpiring}), late("machine", ""), agentHas()},
 		"a failure is forgotten":    {observed(none, leaderWith(health.Problem{Code: health.SnapshotFailed})), observed(none, leaderWith()), observed(saved, leaderWith())},
 		"no sockets are reported":   {refuses, service([]string{"broker"}), service([]string{"other"})},
 		"the visitors have left":    {siteFails, site(map[string]time.Time{"shop": {}}), site(nil)},
@@ -63,7 +63,7 @@ func TestAlertEndsOnlyOnEvidence(t *testing.T) {
 
 func TestNewLeaderEndsNoAlertAtOnce(t *testing.T) {
 	t.Parallel()
-	v := newView(observed(evidence.Evidence{}, leaderWith()), nil)
+	v := newView(observed(observe.Evidence{}, leaderWith()), nil)
 	for _, isNew := range []bool{true, false} {
 		v.newTerm = isNew
 		if v.covers(alert{Source: fromLeader}) == isNew {
@@ -74,13 +74,13 @@ func TestNewLeaderEndsNoAlertAtOnce(t *testing.T) {
 
 func TestSiteIsVisitedOnlyWhileItsAlertIsOpen(t *testing.T) {
 	t.Parallel()
-	works := observation{survey: verdict.Survey{Checked: []health.Code{verdict.SiteDown}, Hosts: map[string]string{"shop": "shop.example"}}}
+	works := observation{survey: issue.Survey{Checked: []health.Code{issue.SiteDown}, Hosts: map[string]string{"shop": "shop.example"}}}
 	fails := works
-	fails.survey.Problems = []health.Problem{{Code: verdict.SiteDown, Object: "shop", Component: names.Gateway}, {Code: verdict.SiteDown, Object: "without-pods"}}
+	fails.survey.Problems = []health.Problem{{Code: issue.SiteDown, Object: "shop", Component: names.Gateway}, {Code: issue.SiteDown, Object: "without-pods"}}
 	s := newStory(t, config.AlertText)
 	s.minute(fails)
 	s.minute(fails)
-	if got := newView(works, nil).revisits(s.ledger); len(got) != 1 || got[0] != (evidence.Revisit{Site: "shop", Host: "shop.example"}) {
+	if got := newView(works, nil).revisits(s.ledger); len(got) != 1 || got[0] != (observe.Revisit{Site: "shop", Host: "shop.example"}) {
 		t.Errorf("it visits %v, want only the shop", got)
 	}
 	s.minute(works)

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/golden"
 )
@@ -53,10 +53,10 @@ func exampleAlerts(t *testing.T) (list []alert) {
 }
 
 // printedFinding returns the lines that the doctor prints for a finding, with an empty line after them.
-func printedFinding(t *testing.T, f finding.Finding) string {
+func printedFinding(t *testing.T, f issue.Issue) string {
 	t.Helper()
 	var out strings.Builder
-	report := doctor.Report{Time: friday, Findings: []finding.Finding{f}}
+	report := doctor.Report{Time: friday, Findings: []issue.Issue{f}}
 	if err := report.Print(&out); err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestTextOfEachAlertAndFinding(t *testing.T) {
 	fmt.Fprintln(&out, ended.lines())
 
 	out.WriteString("# Findings, as kelp doctor prints them\n\n")
-	var findings []finding.Finding
+	var findings []issue.Issue
 	readExamples(t, "findings.yaml", &findings)
 	for _, f := range findings {
 		out.WriteString(printedFinding(t, f))

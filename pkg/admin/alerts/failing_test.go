@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
@@ -15,10 +15,10 @@ func TestUnheldAddressAndLostVolumeHaveAlerts(t *testing.T) {
 	t.Parallel()
 	var address floating.Status
 	address.Address = netip.MustParseAddr("192.0.2.100")
-	broken := evidence.Evidence{Floating: []floating.Status{address}}
+	broken := observe.Evidence{Floating: []floating.Status{address}}
 	broken.Volumes.List = []volumelist.Status{{Claim: "shop/db", Node: "gone", Lost: true}}
 	s := newStory(t, config.AlertText)
-	for _, e := range []evidence.Evidence{broken, broken, {}, {}} {
+	for _, e := range []observe.Evidence{broken, broken, {}, {}} {
 		s.minute(observed(e))
 	}
 	got := strings.Join(s.messages(), "")
@@ -33,7 +33,7 @@ func TestAlertOfLostVolumeStaysDuringItsRestore(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, config.AlertText)
 	for _, operation := range []string{"", "", "restore", "restore", "restore"} {
-		var e evidence.Evidence
+		var e observe.Evidence
 		e.Volumes.List = []volumelist.Status{{Claim: "shop/db", Node: "gone", Lost: true, Operation: operation}}
 		s.minute(observed(e))
 	}

@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 // shortRoot returns a digest of Finding.Root, which can be long and can quote anything.
@@ -82,9 +82,9 @@ func (e entry) counted() alert {
 		return a
 	}
 	noun := "other workload"
-	if a.Code == verdict.SiteDown {
+	if a.Code == issue.SiteDown {
 		noun = "other site"
 	}
-	a.Cause += " (and " + verdict.Count(len(e.others), noun) + ", for the same reason)"
+	a.Cause += " (and " + issue.Count(len(e.others), noun) + ", for the same reason)"
 	return a
 }

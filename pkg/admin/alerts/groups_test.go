@@ -6,19 +6,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // workloadsDown returns an observation in which some workloads lack a class, and optionally another one crashes.
 func workloadsDown(lackingClass int, oneCrashes bool) observation {
-	s := verdict.Survey{Checked: []health.Code{verdict.WorkloadDown}, Roots: map[verdict.ProblemID]string{}}
+	s := issue.Survey{Checked: []health.Code{issue.WorkloadDown}, Roots: map[issue.ProblemID]string{}}
 	add := func(name, cause string) {
-		p := health.Problem{Code: verdict.WorkloadDown, Object: "Deployment/shop/" + name, Severity: health.Warning}
+		p := health.Problem{Code: issue.WorkloadDown, Object: "Deployment/shop/" + name, Severity: health.Warning}
 		p.Cause = "Deployment shop/" + name + " is down: " + cause
 		s.Problems = append(s.Problems, p)
-		s.Roots[verdict.ProblemID{Code: p.Code, Object: p.Object}] = cause
+		s.Roots[issue.ProblemID{Code: p.Code, Object: p.Object}] = cause
 	}
 	for i := range lackingClass {
 		add(fmt.Sprint("app", i), "the class does not exist")

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
@@ -24,7 +24,7 @@ type handoff struct {
 
 // offer starts a pass. If a machine has not answered, the alerts ask it themselves, with more patience.
 func (h *handoff) offer(o observation, began time.Time) {
-	if slices.ContainsFunc(o.machines.List, func(m evidence.Machine) bool { return m.Err != "" }) || !o.acts() {
+	if slices.ContainsFunc(o.machines.List, func(m observe.Machine) bool { return m.Err != "" }) || !o.acts() {
 		return
 	}
 	h.mu.Lock()

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -37,10 +37,10 @@ func (s *Sender) Recent(ctx context.Context) (list []Entry, err error) {
 }
 
 // Collect returns the evidence from which alerts are judged, and gives them a pass with it. It also works without a URL.
-func (s *Sender) Collect(ctx context.Context) evidence.Evidence {
+func (s *Sender) Collect(ctx context.Context) observe.Evidence {
 	began := time.Now()
-	all := func(ctx context.Context, _ config.Config) evidence.Machines { return s.askAll(ctx) }
-	e := judge.Collect(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: all})
+	all := func(ctx context.Context, _ config.Config) observe.Machines { return s.askAll(ctx) }
+	e := judge.Collect(ctx, s.Machine.Backups(), observe.Scope{Timeout: observe.APITimeout, Machines: all})
 	h := s.handoff.Load()
 	if h != nil && ctx.Err() == nil {
 		h.offer(observation{self: s.Config.Node.Name, machines: e.Machines, survey: judge.Survey(e)}, began)

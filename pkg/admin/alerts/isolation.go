@@ -1,13 +1,13 @@
 package alerts
 
 import (
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 // isolated reports whether this server has no API, and reaches no majority of the servers. It cannot
 // tell whether the others are down, or work without it.
 func (e observation) isolated() bool {
-	return e.survey.Has(verdict.NoQuorum)
+	return e.survey.Has(issue.NoQuorum)
 }
 
 // opinions are the keys of the alerts that a server has started while it was isolated.

@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
-var withoutAPI = evidence.Evidence{API: evidence.API{Err: "timeout"}}
+var withoutAPI = observe.Evidence{API: observe.API{Err: "timeout"}}
 
-func downServer(name string) evidence.Machine {
-	return evidence.Machine{Name: name, Server: true, Err: "timeout", Unreachable: true}
+func downServer(name string) observe.Machine {
+	return observe.Machine{Name: name, Server: true, Err: "timeout", Unreachable: true}
 }
 
 func alone() observation { return observed(withoutAPI, downServer("a"), downServer("b")) }
@@ -32,8 +32,8 @@ func TestIsolatedServerBlamesNoOther(t *testing.T) {
 
 func TestServerWithQuorumReportsLostOnes(t *testing.T) {
 	t.Parallel()
-	withLearners := observed(evidence.Evidence{}, downServer("a"), downServer("b"))
-	withMajority := observed(withoutAPI, downServer("a"), evidence.Machine{Name: "b", Server: true})
+	withLearners := observed(observe.Evidence{}, downServer("a"), downServer("b"))
+	withMajority := observed(withoutAPI, downServer("a"), observe.Machine{Name: "b", Server: true})
 	for name, e := range map[string]observation{"its API works": withLearners, "it reaches a majority": withMajority} {
 		if _, lost := newView(e, nil).problems["node-lost  a"]; !lost {
 			t.Errorf("%s: the lost server is not reported", name)
@@ -91,8 +91,8 @@ func TestAlertsOfIsolatedServerEndAfterItsRestart(t *testing.T) {
 	after := newStory(t, config.AlertText)
 	file = unsharedFile{path: file.path}
 	file.load(t.Context(), after.ledger)
-	after.minute(observed(evidence.Evidence{}))
-	after.minute(observed(evidence.Evidence{}))
+	after.minute(observed(observe.Evidence{}))
+	after.minute(observed(observe.Evidence{}))
 	if got := strings.Join(after.messages(), ""); !strings.Contains(got, "RESOLVED no-quorum") {
 		t.Errorf("the receiver got %q", got)
 	}

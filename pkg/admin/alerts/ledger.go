@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -165,9 +165,9 @@ func (t timers) hasWorsened(old, current alert, now time.Time) bool {
 // and an upgrade with its rollback stops a member of etcd twice.
 func holdOf(code health.Code) time.Duration {
 	switch code {
-	case verdict.CheckFailed:
+	case issue.CheckFailed:
 		return 3 * hold
-	case verdict.EtcdMemberFailing:
+	case issue.EtcdMemberFailing:
 		return 2 * hold
 	}
 	return hold

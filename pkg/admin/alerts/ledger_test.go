@@ -13,9 +13,9 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/kine/kinetest"
@@ -59,7 +59,7 @@ func (s *story) minute(e observation) {
 }
 
 // observed returns what the server "one" makes of some evidence and machines.
-func observed(e evidence.Evidence, machines ...evidence.Machine) observation {
+func observed(e observe.Evidence, machines ...observe.Machine) observation {
 	e.Server = true
 	e.Config.Node.Name = "one"
 	e.Machines.List = machines
@@ -67,11 +67,11 @@ func observed(e evidence.Evidence, machines ...evidence.Machine) observation {
 }
 
 func agentHas(problems ...health.Problem) observation {
-	return observed(evidence.Evidence{}, evidence.Machine{Name: "agent", Report: evidence.Report{Problems: problems}})
+	return observed(observe.Evidence{}, observe.Machine{Name: "agent", Report: observe.Report{Problems: problems}})
 }
 
-func leaderWith(problems ...health.Problem) evidence.Machine {
-	return evidence.Machine{Name: "one", Server: true, Report: evidence.Report{Leads: true, Problems: problems}}
+func leaderWith(problems ...health.Problem) observe.Machine {
+	return observe.Machine{Name: "one", Server: true, Report: observe.Report{Leads: true, Problems: problems}}
 }
 
 // play returns the first word of each message. Each of these letters is a minute: the agent has an error
@@ -143,7 +143,7 @@ func TestManyProblemsAreOneShortMessage(t *testing.T) {
 	}
 	s := newStory(t, config.AlertText)
 	for range 3 {
-		s.minute(observed(evidence.Evidence{}, leaderWith(problems...)))
+		s.minute(observed(observe.Evidence{}, leaderWith(problems...)))
 	}
 	if len(s.received) != 1 {
 		t.Fatalf("got %d messages", len(s.received))
@@ -196,9 +196,9 @@ func TestSecondProblemOfAnObjectGetsAMessage(t *testing.T) {
 func TestFailedCheckResolvesNothingAndIsReportedIfItLasts(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, config.AlertText)
-	down := verdict.Survey{Problems: []health.Problem{{Code: verdict.SiteDown, Object: "shop"}}, Checked: []health.Code{verdict.SiteDown}}
-	blind := verdict.Survey{Problems: []health.Problem{{Code: verdict.CheckFailed, Severity: health.Warning}}}
-	for _, survey := range []verdict.Survey{down, down, blind, blind} {
+	down := issue.Survey{Problems: []health.Problem{{Code: issue.SiteDown, Object: "shop"}}, Checked: []health.Code{issue.SiteDown}}
+	blind := issue.Survey{Problems: []health.Problem{{Code: issue.CheckFailed, Severity: health.Warning}}}
+	for _, survey := range []issue.Survey{down, down, blind, blind} {
 		s.minute(observation{survey: survey})
 	}
 	if got := s.messages(); len(got) != 1 || !strings.Contains(got[0], "ERROR site-down") {

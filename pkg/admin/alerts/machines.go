@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -16,7 +16,7 @@ import (
 )
 
 // Path is where servers ask a machine for its report.
-const Path = evidence.ReportPath
+const Path = observe.ReportPath
 
 // askTimeout is longer than that of commands, because a late leader causes a second sender.
 const askTimeout = 5 * time.Second
@@ -32,10 +32,10 @@ type Machine struct {
 	Starts uint64
 }
 
-func (m Machine) report(ctx context.Context) evidence.Report {
+func (m Machine) report(ctx context.Context) observe.Report {
 	state := m.Snapshot()
-	r := evidence.ReportOf(state, time.Now())
-	r.Booting = evidence.IsBooting(state, m.Starts, time.Now())
+	r := observe.ReportOf(state, time.Now())
+	r.Booting = observe.IsBooting(state, m.Starts, time.Now())
 	r.Problems = slices.Concat(m.Findings(), r.Problems)
 	r.Leads = m.Leads != nil && m.Leads()
 	if m.Backups != nil { // a hanging disk delays only the first report, if that waits until the hang is known
@@ -56,17 +56,17 @@ func respond(w http.ResponseWriter, value any) {
 }
 
 // askServers returns all servers, with this one.
-func (s *Sender) askServers(ctx context.Context, timeout time.Duration) evidence.Machines {
-	own := evidence.Machine{Name: s.Config.Node.Name, Server: true, Report: s.Machine.report(ctx)}
-	return evidence.Machines{List: []evidence.Machine{own}}.With(evidence.AskServers(ctx, s.Config.Paths(), timeout))
+func (s *Sender) askServers(ctx context.Context, timeout time.Duration) observe.Machines {
+	own := observe.Machine{Name: s.Config.Node.Name, Server: true, Report: s.Machine.report(ctx)}
+	return observe.Machines{List: []observe.Machine{own}}.With(observe.AskServers(ctx, s.Config.Paths(), timeout))
 }
 
 // askAll returns all machines, for a command.
-func (s *Sender) askAll(ctx context.Context) evidence.Machines {
-	var agents evidence.Machines
+func (s *Sender) askAll(ctx context.Context) observe.Machines {
+	var agents observe.Machines
 	var asking sync.WaitGroup
-	asking.Go(func() { agents = evidence.AskAgents(ctx, s.Documents, s.Tunnels, evidence.MachinesTimeout) })
-	servers := s.askServers(ctx, evidence.MachinesTimeout)
+	asking.Go(func() { agents = observe.AskAgents(ctx, s.Documents, s.Tunnels, observe.MachinesTimeout) })
+	servers := s.askServers(ctx, observe.MachinesTimeout)
 	asking.Wait()
 	return servers.With(agents)
 }

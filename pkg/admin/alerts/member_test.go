@@ -4,16 +4,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 )
 
 func TestFailingMemberOfRunningServerHasAlert(t *testing.T) {
 	t.Parallel()
-	running := evidence.Machine{Name: "two", Server: true}
-	failing := evidence.Evidence{Datastore: evidence.Datastore{Members: []voters.Member{{Name: "two", Problem: "has no leader"}}}}
-	unread := evidence.Evidence{Datastore: evidence.Datastore{Err: "timeout"}}
+	running := observe.Machine{Name: "two", Server: true}
+	failing := observe.Evidence{Datastore: observe.Datastore{Members: []voters.Member{{Name: "two", Problem: "has no leader"}}}}
+	unread := observe.Evidence{Datastore: observe.Datastore{Err: "timeout"}}
 	s := newStory(t, config.AlertText)
 	for i, step := range []struct {
 		seen observation
@@ -23,7 +23,7 @@ func TestFailingMemberOfRunningServerHasAlert(t *testing.T) {
 		{observed(failing, running), "ERROR"},
 		{observed(unread, running), ""},
 		{observed(failing, downServer("two")), ""},
-		{observed(evidence.Evidence{}, running), "RESOLVED"},
+		{observed(observe.Evidence{}, running), "RESOLVED"},
 	} {
 		for range 3 {
 			s.minute(step.seen)

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -24,7 +24,7 @@ func TestUnsharedAlertOfEveryReleaseContinues(t *testing.T) {
 			stored := ledger{}
 			file := unsharedFile{path: cfg.Paths().UnsharedAlerts}
 			file.load(t.Context(), stored)
-			checkOldAlertEnds(t, findOpenAlert(t, cfg, stored, alert{Code: verdict.NoQuorum, Object: fmt.Sprint("second", format)}))
+			checkOldAlertEnds(t, findOpenAlert(t, cfg, stored, alert{Code: issue.NoQuorum, Object: fmt.Sprint("second", format)}))
 		})
 	}
 }
@@ -74,7 +74,7 @@ func checkDivergedCopyKeepsAlert(t *testing.T, cfg config.Config, old alert) {
 	old.Told = s.to.id() // the webhook of the fixture no longer exists
 	s.ledger[old.key()] = old
 	e := observation{self: old.Server}
-	e.machines.List = []evidence.Machine{{Name: old.Node, Server: true, Report: evidence.Report{Leads: true}}}
+	e.machines.List = []observe.Machine{{Name: old.Node, Server: true, Report: observe.Report{Leads: true}}}
 	e.survey.Reported = map[string][]health.Problem{old.Node: {standby.Diverged(old.Node, entries[0])}}
 	for range 3 {
 		s.minute(e)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -33,7 +33,7 @@ func readOldAlert(t *testing.T, format int) alert {
 		t.Fatal(err)
 	}
 	want := alert{
-		Code: verdict.JobFailed, Object: "Job/default/" + formatstest.FailedJob, Severity: health.Warning,
+		Code: issue.JobFailed, Object: "Job/default/" + formatstest.FailedJob, Severity: health.Warning,
 		Cause: "Job default/" + formatstest.FailedJob + " has failed: BackoffLimitExceeded", Causes: 1,
 		Remedy: "kelp doctor", Source: fromSurvey, Server: fmt.Sprint("first", format),
 		// If this version gave the stored webhook another ID, it would send the alert again.
@@ -53,7 +53,7 @@ func checkOldAlertEnds(t *testing.T, old alert) {
 	s := newStory(t, config.AlertText)
 	old.Told = s.to.id() // the webhook of the fixture no longer exists
 	s.ledger[old.key()] = old
-	well := observation{self: old.Server, survey: verdict.Survey{Checked: []health.Code{old.Code}}}
+	well := observation{self: old.Server, survey: issue.Survey{Checked: []health.Code{old.Code}}}
 	failing := well
 	failing.survey.Problems = []health.Problem{{Code: old.Code, Object: old.Object, Severity: old.Severity, Cause: old.Cause}}
 	for range 3 {

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/cluster/tunnel"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -105,7 +105,7 @@ func (s *Sender) Run(ctx context.Context) error {
 		if v.leader() == "" {
 			termBegan = time.Now()
 		}
-		v.newTerm = time.Since(termBegan) < evidence.SettleTime
+		v.newTerm = time.Since(termBegan) < observe.SettleTime
 		if !acts || ctx.Err() != nil {
 			clock, out = newTimers(), outbox{}
 			hook = webhook{}
@@ -145,10 +145,10 @@ func (s *Sender) observe(ctx context.Context, ofHistory *handoff) (_ view, acts 
 	if !o.acts() { // it also acts if it cannot ask the others: two senders are better than none
 		return view{}, false
 	}
-	withAgents := func(ctx context.Context, _ config.Config) evidence.Machines {
-		return o.machines.With(evidence.AskAgents(ctx, s.Documents, s.Tunnels, askTimeout))
+	withAgents := func(ctx context.Context, _ config.Config) observe.Machines {
+		return o.machines.With(observe.AskAgents(ctx, s.Documents, s.Tunnels, askTimeout))
 	}
-	e := judge.Collect(ctx, s.Machine.Backups(), evidence.Scope{Timeout: evidence.APITimeout, Machines: withAgents})
+	e := judge.Collect(ctx, s.Machine.Backups(), observe.Scope{Timeout: observe.APITimeout, Machines: withAgents})
 	o.machines = e.Machines
 	o.survey = judge.Survey(e)
 	return newView(o, s.LeaderComponents), true

@@ -3,16 +3,16 @@ package alerts
 import (
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 func TestSilentNodeEndsNoAlertAboutAService(t *testing.T) {
 	t.Parallel()
-	survey := verdict.Survey{Checked: []health.Code{verdict.ServiceDown}, Unanswered: []string{"Service/home/broker"}}
+	survey := issue.Survey{Checked: []health.Code{issue.ServiceDown}, Unanswered: []string{"Service/home/broker"}}
 	v := newView(observation{survey: survey}, nil)
 	for object, ends := range map[string]bool{"Service/home/broker": false, "Service/home/dns": true} {
-		if got := v.covers(alert{Code: verdict.ServiceDown, Object: object, Source: fromSurvey}); got != ends {
+		if got := v.covers(alert{Code: issue.ServiceDown, Object: object, Source: fromSurvey}); got != ends {
 			t.Errorf("the alert about %s can end: %t", object, got)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/wording"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -30,7 +30,7 @@ func (a alert) sentence() string {
 	switch {
 	case a.Severity == info, a.Code == testCode:
 		return a.Cause
-	case a.Code == verdict.SiteDown, a.Code == verdict.SiteCertificate, a.Code == verdict.ClusterProblem:
+	case a.Code == issue.SiteDown, a.Code == issue.SiteCertificate, a.Code == issue.ClusterProblem:
 		// The cause names a host name or another object, which users know better.
 		return a.Cause
 	}

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
@@ -35,7 +35,7 @@ func Try(ctx context.Context, socket string) ([]string, error) {
 	return t.Lines, err
 }
 
-// WithTrial returns a handler for the local socket that also serves Try and evidence.AskMachines. A trial
+// WithTrial returns a handler for the local socket that also serves Try and observe.AskMachines. A trial
 // calls refresh first, so that it never tests the URLs from before an edit.
 func (s *Sender) WithTrial(others http.Handler, refresh func(context.Context) error) http.Handler {
 	mux := http.NewServeMux()
@@ -47,7 +47,7 @@ func (s *Sender) WithTrial(others http.Handler, refresh func(context.Context) er
 		}
 		respond(w, s.try(r.Context()))
 	})
-	mux.HandleFunc("GET "+evidence.MachinesPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.askAll(r.Context())) })
+	mux.HandleFunc("GET "+observe.MachinesPath, func(w http.ResponseWriter, r *http.Request) { respond(w, s.askAll(r.Context())) })
 	return mux
 }
 

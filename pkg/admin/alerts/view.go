@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -29,8 +29,8 @@ const (
 // observation is what a server has found out in one pass.
 type observation struct {
 	self     string
-	machines evidence.Machines
-	survey   verdict.Survey
+	machines observe.Machines
+	survey   issue.Survey
 	// newTerm is set if this server has just become the leader. The components of a new leader have not found
 	// their problems yet.
 	newTerm bool
@@ -41,7 +41,7 @@ func (e observation) acts() bool {
 	if leader := e.leader(); leader != "" {
 		return leader == e.self
 	}
-	return !slices.ContainsFunc(e.machines.Servers(), func(m evidence.Machine) bool { return m.Err == "" && m.Name < e.self })
+	return !slices.ContainsFunc(e.machines.Servers(), func(m observe.Machine) bool { return m.Err == "" && m.Name < e.self })
 }
 
 func (e observation) leader() string {
@@ -87,11 +87,11 @@ func (v view) add(from source, node string, problems ...health.Problem) {
 			Remedy: clean(p.Remedy, 240), Source: from, Component: clean(p.Component, 60), Server: v.self,
 		}
 		// The cause can be in another application, such as its database.
-		if a.Code == verdict.SiteDown && !strings.Contains(a.Remedy, "kelp doctor") {
+		if a.Code == issue.SiteDown && !strings.Contains(a.Remedy, "kelp doctor") {
 			a.Remedy = strings.TrimSuffix("kelp doctor; "+a.Remedy, "; ")
 		}
 		if from == fromSurvey {
-			a.Root = shortRoot(v.survey.Roots[verdict.ProblemID{Code: p.Code, Object: p.Object}])
+			a.Root = shortRoot(v.survey.Roots[issue.ProblemID{Code: p.Code, Object: p.Object}])
 		}
 		if isOfSchedule(a.Code) {
 			a.LastSnapshot = v.survey.LastSnapshot.UTC()
@@ -124,5 +124,5 @@ func (v view) well(l ledger) bool {
 			return false
 		}
 	}
-	return !v.survey.Has(verdict.APIUnavailable)
+	return !v.survey.Has(issue.APIUnavailable)
 }

@@ -5,19 +5,19 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 func TestOneServerSends(t *testing.T) {
 	t.Parallel()
-	for want, servers := range map[string][]evidence.Machine{
+	for want, servers := range map[string][]observe.Machine{
 		"one": {{Name: "a", Server: true}, {Name: "b", Server: true}, leaderWith()},
 		"b":   {downServer("a"), {Name: "b", Server: true}, {Name: "c", Server: true}},
 	} {
 		for _, self := range servers {
-			got := observation{self: self.Name, machines: evidence.Machines{List: servers}}.acts()
+			got := observation{self: self.Name, machines: observe.Machines{List: servers}}.acts()
 			if self.Err == "" && got != (self.Name == want) {
 				t.Errorf("%s sends: %t, but the sender is %s", self.Name, got, want)
 			}
@@ -28,7 +28,7 @@ func TestOneServerSends(t *testing.T) {
 func TestOnlyServersSpeakForTheLeader(t *testing.T) {
 	t.Parallel()
 	leader := leaderWith(health.Problem{Code: "failed", Object: "x", Component: "schedule"})
-	v := newView(observed(evidence.Evidence{}, leader, evidence.Machine{Name: "agent", Report: leader.Report}), []string{"schedule"})
+	v := newView(observed(observe.Evidence{}, leader, observe.Machine{Name: "agent", Report: leader.Report}), []string{"schedule"})
 	if got := slices.Sorted(maps.Keys(v.problems)); !slices.Equal(got, []string{"failed  x", "failed agent x"}) {
 		t.Errorf("got %q", got)
 	}
@@ -36,17 +36,17 @@ func TestOnlyServersSpeakForTheLeader(t *testing.T) {
 
 func TestEndNeedsEvidence(t *testing.T) {
 	t.Parallel()
-	v := newView(observation{survey: verdict.Survey{Nodes: []string{"lost", "no-kubelet"},
-		Problems: []health.Problem{{Code: verdict.NodeLost, Object: "lost"}}, Checked: []health.Code{verdict.NodeLost, verdict.NodePressure},
+	v := newView(observation{survey: issue.Survey{Nodes: []string{"lost", "no-kubelet"},
+		Problems: []health.Problem{{Code: issue.NodeLost, Object: "lost"}}, Checked: []health.Code{issue.NodeLost, issue.NodePressure},
 	}}, nil)
 	for a, want := range map[alert]bool{
-		{Source: fromMachine, Node: "deleted"}:                            true,
-		{Source: fromMachine, Node: "lost"}:                               false,
-		{Source: fromMachine, Node: "no-kubelet"}:                         false,
-		{Source: fromLeader}:                                              false,
-		{Source: fromSurvey, Code: verdict.SiteDown}:                      false,
-		{Source: fromSurvey, Code: verdict.NodePressure, Object: "lost"}:  false,
-		{Source: fromSurvey, Code: verdict.NodePressure, Object: "other"}: true,
+		{Source: fromMachine, Node: "deleted"}:                          true,
+		{Source: fromMachine, Node: "lost"}:                             false,
+		{Source: fromMachine, Node: "no-kubelet"}:                       false,
+		{Source: fromLeader}:                                            false,
+		{Source: fromSurvey, Code: issue.SiteDown}:                      false,
+		{Source: fromSurvey, Code: issue.NodePressure, Object: "lost"}:  false,
+		{Source: fromSurvey, Code: issue.NodePressure, Object: "other"}: true,
 	} {
 		if v.covers(a) != want {
 			t.Errorf("%s %s can end: want %t", a.Source, a.key(), want)
@@ -58,7 +58,7 @@ func TestWellMeansNoLastingError(t *testing.T) {
 	t.Parallel()
 	broken := newView(agentHas(health.Problem{Code: "x"}), nil)
 	warned := newView(agentHas(health.Problem{Code: "x", Severity: health.Warning}), nil)
-	noAPI := newView(observation{survey: verdict.Survey{Problems: []health.Problem{{Code: verdict.APIUnavailable}}}}, nil)
+	noAPI := newView(observation{survey: issue.Survey{Problems: []health.Problem{{Code: issue.APIUnavailable}}}}, nil)
 	for name, right := range map[string]bool{
 		"new error":                 broken.well(nil),
 		"lasting error":             !broken.well(broken.problems),
@@ -76,7 +76,7 @@ func TestWellMeansNoLastingError(t *testing.T) {
 func TestAlertOfSitePointsToTheDoctorOnce(t *testing.T) {
 	t.Parallel()
 	for remedy, want := range map[string]string{"": "kelp doctor", "kelp doctor": "kelp doctor", "kelp logs": "kelp doctor; kelp logs"} {
-		v := newView(agentHas(health.Problem{Code: verdict.SiteDown, Remedy: remedy}), nil)
+		v := newView(agentHas(health.Problem{Code: issue.SiteDown, Remedy: remedy}), nil)
 		list := ledger(v.problems).filter(alert.firing)
 		if len(list) != 1 || list[0].Remedy != want {
 			t.Errorf("got %+v, want the remedy %q", list, want)

@@ -13,15 +13,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/addons"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/addons"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 // checkOneFinding fails the test unless exactly one finding needs attention, and contains the parts in this order.
-func checkOneFinding(t *testing.T, e evidence.Evidence, parts ...string) {
+func checkOneFinding(t *testing.T, e observe.Evidence, parts ...string) {
 	t.Helper()
 	var lines []string
 	for _, f := range withEffects(Diagnose(e)) {
@@ -35,7 +35,7 @@ func checkOneFinding(t *testing.T, e evidence.Evidence, parts ...string) {
 }
 
 // withIngressForCertManager returns a cluster with a site that works, and whose Ingress names an issuer.
-func withIngressForCertManager() evidence.Evidence {
+func withIngressForCertManager() observe.Evidence {
 	e := healthy()
 	addSite(&e)
 	in := networkingv1.Ingress{ObjectMeta: inShop("web")}
@@ -52,7 +52,7 @@ func TestAllThatWaitsForCertManagerIsOneFinding(t *testing.T) {
 	e.Cluster.OtherSites = []unstructured.Unstructured{decoded[unstructured.Unstructured](t, gateway)}
 	checkOneFinding(t, e, "warning Ingress shop/web waits", "cert-manager is not installed", "also Gateway shop/edge",
 		"install cert-manager", "gateway.acme.email")
-	if s := sites.Judge(e)[0]; s.State != verdict.Degraded || !strings.Contains(fmt.Sprint(s.Problems), "cert-manager") {
+	if s := sites.Judge(e)[0]; s.State != issue.Degraded || !strings.Contains(fmt.Sprint(s.Problems), "cert-manager") {
 		t.Errorf("the site is %s, with the problems %q", s.State, s.Problems)
 	}
 	e.Config.Components.Disable = []string{"gateway"}
@@ -61,20 +61,20 @@ func TestAllThatWaitsForCertManagerIsOneFinding(t *testing.T) {
 
 func TestCertManagerIsNotBlamedWithoutEvidence(t *testing.T) {
 	t.Parallel()
-	deploy := func(template string) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	deploy := func(template string) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			e.Cluster.Deployments = []appsv1.Deployment{decoded[appsv1.Deployment](t, "spec: {template: "+template+"}")}
 		}
 	}
-	for name, change := range map[string]func(*evidence.Evidence){
+	for name, change := range map[string]func(*observe.Evidence){
 		"its label":        deploy("{metadata: {labels: {app.kubernetes.io/name: cert-manager}}}"),
 		"its image":        deploy("{spec: {containers: [{image: 'mirror.test/cert-manager-controller:v1'}]}}"),
-		"its bare pod":     func(e *evidence.Evidence) { e.Cluster.Pods[0].Labels["app"] = "cert-manager" },
-		"unread pods":      func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"pods": "timeout"} },
-		"unread workloads": func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"deployments": "timeout"} },
-		"a new Ingress":    func(e *evidence.Evidence) { e.Cluster.Ingresses[0].CreationTimestamp = ago(time.Second) },
-		"kelp's issuer":    func(e *evidence.Evidence) { e.Cluster.Ingresses[0].Annotations["kelp.io/certificates"] = "acme" },
-		"no issuer": func(e *evidence.Evidence) {
+		"its bare pod":     func(e *observe.Evidence) { e.Cluster.Pods[0].Labels["app"] = "cert-manager" },
+		"unread pods":      func(e *observe.Evidence) { e.Cluster.Errs = map[string]string{"pods": "timeout"} },
+		"unread workloads": func(e *observe.Evidence) { e.Cluster.Errs = map[string]string{"deployments": "timeout"} },
+		"a new Ingress":    func(e *observe.Evidence) { e.Cluster.Ingresses[0].CreationTimestamp = ago(time.Second) },
+		"kelp's issuer":    func(e *observe.Evidence) { e.Cluster.Ingresses[0].Annotations["kelp.io/certificates"] = "acme" },
+		"no issuer": func(e *observe.Evidence) {
 			e.Cluster.Ingresses[0].Annotations = map[string]string{"cert-manager.io/duration": "2160h"}
 		},
 	} {
@@ -184,7 +184,7 @@ func TestDisabledLocalStorageIsNamed(t *testing.T) {
 }
 
 // withClaimsForProvisioner returns a cluster with two pods whose claims Kubernetes has handed to a provisioner.
-func withClaimsForProvisioner(name string) evidence.Evidence {
+func withClaimsForProvisioner(name string) observe.Evidence {
 	e := healthy()
 	e.Cluster.Classes = []storagev1.StorageClass{{ObjectMeta: metav1.ObjectMeta{Name: "replicated"}, Provisioner: name}}
 	for i, app := range []string{"db", "files"} {
@@ -212,7 +212,7 @@ func TestProvisionerWithSignOfLifeIsNotCalledAbsent(t *testing.T) {
 	failure := event("PersistentVolumeClaim", "db", "ProvisioningFailed", "the export is full", time.Minute)
 	failure.Source.Component = "cluster.local/nfs_nfs-5d4f_1234"
 	complaining.Cluster.Events = []corev1.Event{failure}
-	for want, e := range map[string]evidence.Evidence{"reports no error": registered, "the export is full": complaining} {
+	for want, e := range map[string]observe.Evidence{"reports no error": registered, "the export is full": complaining} {
 		text := strings.Join(strings.Fields(printed(t, Diagnose(e))), " ")
 		if strings.Contains(text, "installed") || !strings.Contains(text, want) {
 			t.Errorf("want %q, got %s", want, text)
@@ -224,7 +224,7 @@ func TestProvisionerWithSignOfLifeIsNotCalledAbsent(t *testing.T) {
 const failedNFSMount = "mount failed: exit status 32\nMounting command: mount\nMounting arguments: -t nfs nas:/films /mnt\nOutput: "
 
 // withFailedMounts returns a cluster with two pods whose volumes fail with the same message.
-func withFailedMounts(message string) evidence.Evidence {
+func withFailedMounts(message string) observe.Evidence {
 	e := healthy()
 	for _, name := range []string{"films", "music"} {
 		e.Cluster.Pods = append(e.Cluster.Pods, waitingPod(name, "ContainerCreating", ""))

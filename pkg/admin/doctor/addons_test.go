@@ -9,10 +9,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/storage"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/checks/storage"
+	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 func templateFrom(t *testing.T, spec string) (template corev1.PodTemplateSpec) {
@@ -24,7 +24,7 @@ func templateFrom(t *testing.T, spec string) (template corev1.PodTemplateSpec) {
 }
 
 // wantOnly checks that there is one finding with a text, or none if the text is empty.
-func wantOnly(t *testing.T, input any, found []finding.Finding, text string) {
+func wantOnly(t *testing.T, input any, found []issue.Issue, text string) {
 	t.Helper()
 	if len(found) != min(1, len(text)) || !strings.Contains(fmt.Sprint(found), text) {
 		t.Errorf("%v: found %v, want %q", input, found, text)
@@ -39,7 +39,7 @@ func TestLonghornNeedsTheKubeletDirectory(t *testing.T) {
 		`{env: [{name: KUBELET_ROOT_DIR, value: /k}]}`: "",
 		`{command: [deploy, --kubelet-root-dir, /k]}`:  "",
 	} {
-		var e evidence.Evidence
+		var e observe.Evidence
 		var d appsv1.Deployment
 		d.Name, d.Spec.Template = "longhorn-driver-deployer", templateFrom(t, "containers: ["+container+"]")
 		e.Cluster.Deployments = []appsv1.Deployment{d, {}}
@@ -59,7 +59,7 @@ func TestLonghornNeedsISCSI(t *testing.T) {
 		{"longhorn-manager", "other", true, "node other may lack"},
 		{"web", "here", true, ""},
 	} {
-		e, p := evidence.Evidence{LacksISCSI: c.lacks}, waitingPod("p", "CrashLoopBackOff", "")
+		e, p := observe.Evidence{LacksISCSI: c.lacks}, waitingPod("p", "CrashLoopBackOff", "")
 		p.Labels, p.Spec.NodeName = map[string]string{"app": c.app}, c.node
 		e.Config.Node.Name, e.Cluster.Pods = "here", []corev1.Pod{p}
 		wantOnly(t, c, storage.CheckLonghorn(e), c.want)
@@ -75,7 +75,7 @@ func TestRoleLabelsOfK3sAreExplained(t *testing.T) {
 		`nodeSelector: {gpu: "true"}`:                                                    "",
 		fmt.Sprintf(affinity, `{key: node-role.kubernetes.io/master, operator: Exists}`): "master=true",
 	} {
-		var e evidence.Evidence
+		var e observe.Evidence
 		var server corev1.Node
 		server.Labels = map[string]string{"node-role.kubernetes.io/control-plane": ""}
 		template := templateFrom(t, spec)

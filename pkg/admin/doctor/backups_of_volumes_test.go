@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
@@ -24,7 +24,7 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 		"it uses 2Ki":                {Used: 2048, Requested: 1024},
 	} {
 		s.Claim = "shop/data"
-		e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumelist.Status{s}}}
+		e := observe.Evidence{Volumes: observe.Volumes{List: []volumelist.Status{s}}}
 		if got := fmt.Sprint(backups.CheckVolumeBackups(e)); !strings.Contains(got, want) {
 			t.Errorf("%+v: %q is not in %s", s, want, got)
 		}
@@ -33,7 +33,7 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 
 func TestOmittedClaimIsNamedIfVolumesAreBackedUp(t *testing.T) {
 	t.Parallel()
-	e := evidence.Evidence{Volumes: evidence.Volumes{List: []volumelist.Status{{Claim: "shop/photos", Omitted: "CSI"}, {Claim: "shop/cache", Omitted: "CSI", Excluded: true}}}}
+	e := observe.Evidence{Volumes: observe.Volumes{List: []volumelist.Status{{Claim: "shop/photos", Omitted: "CSI"}, {Claim: "shop/cache", Omitted: "CSI", Excluded: true}}}}
 	if got := backups.CheckVolumeBackups(e); len(got) > 0 {
 		t.Errorf("without backups of volumes: %v", got)
 	}

@@ -6,15 +6,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/changes"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/explain/changes"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 // ReadChanges adds to the evidence of a server what was changed in the applications. With a user, it reads only
 // what this user may read. After an error, the evidence may still have the changes of the failing applications.
-func ReadChanges(ctx context.Context, e *evidence.Evidence, user rest.ImpersonationConfig) error {
+func ReadChanges(ctx context.Context, e *observe.Evidence, user rest.ImpersonationConfig) error {
 	client, err := objects.ConnectAs(e.Config, user)
 	if err != nil {
 		return err
@@ -27,7 +27,7 @@ func ReadChanges(ctx context.Context, e *evidence.Evidence, user rest.Impersonat
 }
 
 // ReadVisibleChanges is like ReadChanges for a user who may not run the doctor on a server.
-func ReadVisibleChanges(ctx context.Context, v *evidence.Visible) (err error) {
+func ReadVisibleChanges(ctx context.Context, v *observe.Visible) (err error) {
 	v.Cluster.History, err = changes.ObserveAll(ctx, v.Evidence, v.Client, v.Namespace)
 	return err
 }

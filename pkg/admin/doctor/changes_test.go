@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 func TestTableHasTheFirstChangesAndCountsAll(t *testing.T) {
 	t.Parallel()
 	var r Report
 	for i := range 5 {
-		note := finding.Finding{Level: finding.Note, Subject: finding.SubjectChanges, Relation: finding.LastChange, Since: fmt.Sprint("write ", i)}
+		note := issue.Issue{Level: issue.Note, Subject: issue.SubjectChanges, Relation: issue.LastChange, Since: fmt.Sprint("write ", i)}
 		r.Findings = append(r.Findings, note)
 	}
 	var out strings.Builder

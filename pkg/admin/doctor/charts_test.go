@@ -5,25 +5,25 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/addons"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/checks/addons"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
 func TestFailedChartsAreReported(t *testing.T) {
 	t.Parallel()
-	chart := func(status metav1.ConditionStatus) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	chart := func(status metav1.ConditionStatus) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			e.Cluster.Charts = []apis.HelmChart{{
 				ObjectMeta: metav1.ObjectMeta{Name: "web", Namespace: "kube-system"},
 				Status:     apis.HelmChartStatus{Conditions: []metav1.Condition{{Type: "Failed", Status: status, Message: "set text"}}},
 			}}
 		}
 	}
-	fault{chart("True"), finding.Problem, []string{"charts: HelmChart kube-system/web failed", "set text", "kelp kubectl -n kube-system describe helmchart web"}}.check(t, "failed")
-	var e evidence.Evidence
+	fault{chart("True"), issue.Problem, []string{"charts: HelmChart kube-system/web failed", "set text", "kelp kubectl -n kube-system describe helmchart web"}}.check(t, "failed")
+	var e observe.Evidence
 	chart("False")(&e)
 	if list := addons.CheckCharts(e); len(list) > 0 {
 		t.Errorf("an installed chart is reported: %v", list)
@@ -32,15 +32,15 @@ func TestFailedChartsAreReported(t *testing.T) {
 
 func TestLostValuesOfTraefikAreReported(t *testing.T) {
 	t.Parallel()
-	values := func(failing bool, problems ...string) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	values := func(failing bool, problems ...string) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			e.Cluster.ChartConfigs = []apis.HelmChartConfig{{ObjectMeta: metav1.ObjectMeta{Name: "traefik", Namespace: "kube-system"}}}
 			e.Cluster.SiteSettings = []objects.RouteProblem{{Kind: apis.HelmChartConfigKind, Namespace: "kube-system", Name: "traefik", Failing: failing, Problems: problems}}
 		}
 	}
-	fault{values(true, "kelp ignores service.type"), finding.Problem, []string{"HelmChartConfig kube-system/traefik", "service.type"}}.check(t, "a limit")
-	fault{values(false, "no dashboard"), finding.Warning, []string{"no dashboard"}}.check(t, "no limit")
-	e := evidence.Evidence{Now: metav1.Now().Time}
+	fault{values(true, "kelp ignores service.type"), issue.Problem, []string{"HelmChartConfig kube-system/traefik", "service.type"}}.check(t, "a limit")
+	fault{values(false, "no dashboard"), issue.Warning, []string{"no dashboard"}}.check(t, "no limit")
+	e := observe.Evidence{Now: metav1.Now().Time}
 	values(false)(&e)
 	if list := addons.CheckCharts(e); len(list) > 0 {
 		t.Errorf("values that the gateway applies are reported: %v", list)
@@ -49,8 +49,8 @@ func TestLostValuesOfTraefikAreReported(t *testing.T) {
 
 func TestRejectedKindsOfTraefikLeadToTheRealOne(t *testing.T) {
 	t.Parallel()
-	rejected := func(e *evidence.Evidence) {
+	rejected := func(e *observe.Evidence) {
 		e.Cluster.Addons = []apis.Addon{{Status: apis.AddonStatus{State: apis.AddonFailed, Message: `no matches for kind "IngressRouteTCP"`}}}
 	}
-	fault{rejected, finding.Problem, []string{"Service of type LoadBalancer", "examples/addons/traefik.yaml"}}.check(t, "a manifest")
+	fault{rejected, issue.Problem, []string{"Service of type LoadBalancer", "examples/addons/traefik.yaml"}}.check(t, "a manifest")
 }

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/node/podfiles"
 )
 

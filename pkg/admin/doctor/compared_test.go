@@ -10,9 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/node/podfiles"
 )
 
@@ -22,7 +22,7 @@ type compared struct {
 	t *testing.T
 }
 
-func addCompared(t *testing.T, e *evidence.Evidence, replicas int32, container string) compared {
+func addCompared(t *testing.T, e *observe.Evidence, replicas int32, container string) compared {
 	a := compared{addApplication(e, "web", replicas), t}
 	e.Cluster.Claims = decoded[[]corev1.PersistentVolumeClaim](t, "[{metadata: {namespace: shop, name: data}, spec: {accessModes: [ReadWriteOnce]}, status: {phase: Bound}}]")
 	e.Cluster.Keys = map[objects.Name]objects.Keys{{Kind: objects.ConfigMap, Namespace: "shop", Name: "site"}: {Exists: true, Names: []string{"app.conf"}}}
@@ -210,7 +210,7 @@ func TestContainerIsComparedWithItsPod(t *testing.T) {
 			if f.NeedsAttention() {
 				causes = append(causes, f.Cause)
 			}
-			if f.Level == finding.Note {
+			if f.Level == issue.Note {
 				notes = append(notes, fmt.Sprint(f.Line(), f.Next))
 			}
 		}

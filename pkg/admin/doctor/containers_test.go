@@ -3,7 +3,7 @@ package doctor
 import (
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 )
 
 func TestCauseNamesImageOnce(t *testing.T) {

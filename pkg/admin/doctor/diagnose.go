@@ -3,24 +3,24 @@ package doctor
 import (
 	"slices"
 
-	"github.com/kelp-project/kelp/pkg/admin/doctor/outage"
-	unused "github.com/kelp-project/kelp/pkg/admin/doctor/storage"
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/changes"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/containers"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/network"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/process"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/storage"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
+	"github.com/kelp-project/kelp/pkg/admin/checks/network"
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/checks/outage"
+	"github.com/kelp-project/kelp/pkg/admin/checks/process"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/storage"
+	"github.com/kelp-project/kelp/pkg/admin/checks/unused"
+	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/explain/changes"
+	"github.com/kelp-project/kelp/pkg/admin/explain/containers"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 // check returns the findings about one subject.
-type check func(evidence.Evidence) []finding.Finding
+type check func(observe.Evidence) []issue.Issue
 
 // The doctor's own checks give only warnings and notes. A check that can find a problem belongs to the judge,
 // so that the status and the alerts know it, too.
@@ -30,11 +30,11 @@ var (
 	clusterAdvice = []check{
 		network.CheckSearchDomains, unused.CheckStrays, outage.Check, unused.CheckUnused, workloads.CheckRoleSelectors,
 		network.CheckOtherLoadBalancers, sites.CheckClosedServices,
-		backups.CheckPlace, checkUnattended, nodes.CheckUpgradeRequests, evidence.CheckUnchecked,
+		backups.CheckPlace, checkUnattended, nodes.CheckUpgradeRequests, observe.CheckUnchecked,
 	}
 )
 
-func run(e evidence.Evidence, checks []check) (list []finding.Finding) {
+func run(e observe.Evidence, checks []check) (list []issue.Issue) {
 	for _, check := range checks {
 		list = append(list, check(e)...)
 	}
@@ -42,7 +42,7 @@ func run(e evidence.Evidence, checks []check) (list []finding.Finding) {
 }
 
 // Diagnose returns what is wrong according to the evidence.
-func Diagnose(e evidence.Evidence) Report {
+func Diagnose(e observe.Evidence) Report {
 	e = e.WithoutLeaving()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now, Concerns: judge.All(e).Concerns()}
 	list := append(judge.Check(e), run(e, machineAdvice)...)
@@ -50,7 +50,7 @@ func Diagnose(e evidence.Evidence) Report {
 		list = withoutContradicted(e, append(list, run(e, clusterAdvice)...))
 		list = containers.Explain(e, list)
 	} else {
-		list = append(list, finding.NewUnknown(finding.SubjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
+		list = append(list, issue.NewUnknown(issue.SubjectCluster, "nodes, pods, controllers, DNS and network were not checked: the API server is unreachable"))
 	}
 	r.Findings = changes.AddToFindings(e, judge.Nest(e, confirmed(e, list)))
 	return r
@@ -58,14 +58,14 @@ func Diagnose(e evidence.Evidence) Report {
 
 // confirmed makes a warning of each problem in whose subject the judge finds no problem with the evidence that
 // the status has. So neither a check nor an observation of the doctor alone can contradict the status.
-func confirmed(e evidence.Evidence, list []finding.Finding) []finding.Finding {
+func confirmed(e observe.Evidence, list []issue.Issue) []issue.Issue {
 	faulty := map[string]bool{}
 	for _, f := range judge.Check(e.Judged()) {
-		faulty[f.Subject] = faulty[f.Subject] || f.Level == finding.Problem
+		faulty[f.Subject] = faulty[f.Subject] || f.Level == issue.Problem
 	}
 	for i, f := range list {
-		if f.Level == finding.Problem && !faulty[f.Subject] {
-			list[i].Level = finding.Warning
+		if f.Level == issue.Problem && !faulty[f.Subject] {
+			list[i].Level = issue.Warning
 		}
 	}
 	return list
@@ -73,13 +73,13 @@ func confirmed(e evidence.Evidence, list []finding.Finding) []finding.Finding {
 
 // withoutContradicted removes the good results of DNS and of this machine if other checks of them have
 // found a fault.
-func withoutContradicted(e evidence.Evidence, list []finding.Finding) []finding.Finding {
-	ownDiskFails := func(s evidence.Storage) bool {
+func withoutContradicted(e observe.Evidence, list []issue.Issue) []issue.Issue {
+	ownDiskFails := func(s observe.Storage) bool {
 		return s.Node == e.Config.Node.Name && len(storage.CheckVolumeDisk(e, s)) > 0
 	}
 	faulty := map[string]bool{
-		finding.SubjectDNS:     slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Subject == finding.SubjectDNS && f.Level == finding.Warning }),
-		finding.SubjectMachine: len(nodes.CheckDisks(e)) > 0 || len(e.HiddenListeners) > 0 || slices.ContainsFunc(e.Storage, ownDiskFails),
+		issue.SubjectDNS:     slices.ContainsFunc(list, func(f issue.Issue) bool { return f.Subject == issue.SubjectDNS && f.Level == issue.Warning }),
+		issue.SubjectMachine: len(nodes.CheckDisks(e)) > 0 || len(e.HiddenListeners) > 0 || slices.ContainsFunc(e.Storage, ownDiskFails),
 	}
-	return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Level == finding.Good && faulty[f.Subject] })
+	return slices.DeleteFunc(list, func(f issue.Issue) bool { return f.Level == issue.Good && faulty[f.Subject] })
 }

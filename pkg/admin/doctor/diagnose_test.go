@@ -15,9 +15,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -45,24 +45,24 @@ func readyNode(name string) corev1.Node {
 }
 
 // healthy returns the evidence of a server without problems.
-func healthy() evidence.Evidence {
+func healthy() observe.Evidence {
 	cfg := config.Default()
 	cfg.Node.Name = "main"
 	ready := func(name string) supervisor.Status { return supervisor.Status{Name: name, State: supervisor.Ready} }
-	return evidence.Evidence{
+	return observe.Evidence{
 		Now: noon, Config: cfg, Server: true,
 		Status: &localapi.Status{Version: "v1.37.2+kelp1", Node: "main", Ready: true, Snapshot: supervisor.Snapshot{
 			Started:    noon.Add(-3 * time.Hour),
 			Components: []supervisor.Status{ready("datastore"), ready("apiserver"), ready("controller-manager"), ready("kubelet")},
 		}},
-		Unit: evidence.Unit{Name: "kelp", Active: "active"},
+		Unit: observe.Unit{Name: "kelp", Active: "active"},
 		Certificates: []pki.Status{
 			{Name: "server-ca", NotBefore: noon.Add(-time.Hour), NotAfter: noon.AddDate(10, 0, 0), DaysLeft: 3650},
 			{Name: "kubelet", Signer: "client-ca", NotBefore: noon.Add(-time.Hour), NotAfter: noon.AddDate(0, 0, 364), DaysLeft: 364},
 		},
-		Datastore: evidence.Datastore{Kind: config.DatastoreSQLite, Reads: []time.Duration{time.Millisecond}},
-		API:       evidence.API{URL: "https://127.0.0.1:6443", Latency: 3 * time.Millisecond},
-		DNS:       evidence.DNS{Server: "10.43.0.10", Name: "kubernetes.default.svc.cluster.local", Latency: time.Millisecond},
+		Datastore: observe.Datastore{Kind: config.DatastoreSQLite, Reads: []time.Duration{time.Millisecond}},
+		API:       observe.API{URL: "https://127.0.0.1:6443", Latency: 3 * time.Millisecond},
+		DNS:       observe.DNS{Server: "10.43.0.10", Name: "kubernetes.default.svc.cluster.local", Latency: time.Millisecond},
 		Cluster: objects.Cluster{
 			Nodes:       []corev1.Node{readyNode("main")},
 			Deployments: []appsv1.Deployment{{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}, Spec: appsv1.DeploymentSpec{Replicas: ptr.To(int32(1))}, Status: appsv1.DeploymentStatus{AvailableReplicas: 1}}},
@@ -89,7 +89,7 @@ func TestHealthyServerHasNoProblems(t *testing.T) {
 	var subjects []string
 	for _, a := range r.Findings {
 		subjects = append(subjects, a.Subject)
-		if a.Level != finding.Good {
+		if a.Level != issue.Good {
 			t.Errorf("%+v", a)
 		}
 	}
@@ -101,8 +101,8 @@ func TestHealthyServerHasNoProblems(t *testing.T) {
 
 // fault is a change to healthy evidence and the expected finding.
 type fault struct {
-	change func(*evidence.Evidence)
-	level  finding.Level
+	change func(*observe.Evidence)
+	level  issue.Level
 	// want are parts of one finding, in this order: subject, text, cause, next commands.
 	want []string
 }
@@ -124,8 +124,8 @@ func (f fault) check(t *testing.T, name string) {
 }
 
 // reports returns a change in which a ready component has a problem.
-func reports(p health.Problem) func(*evidence.Evidence) {
-	return func(e *evidence.Evidence) { e.Status.Problems = append(e.Status.Problems, p.Complete("kubelet", noon)) }
+func reports(p health.Problem) func(*observe.Evidence) {
+	return func(e *observe.Evidence) { e.Status.Problems = append(e.Status.Problems, p.Complete("kubelet", noon)) }
 }
 
 func inOrder(text string, parts []string) bool {
@@ -141,17 +141,17 @@ func inOrder(text string, parts []string) bool {
 
 func TestKelpAndAPIServer(t *testing.T) {
 	t.Parallel()
-	down := func(e *evidence.Evidence) {
+	down := func(e *observe.Evidence) {
 		e.Status, e.StatusErr = nil, localapi.ErrNotRunning.Error()
-		e.API = evidence.API{URL: "https://127.0.0.1:6443", Err: "connection refused"}
-		e.Datastore = evidence.Datastore{Kind: config.DatastoreSQLite, Err: "kelp is stopped"}
+		e.API = observe.API{URL: "https://127.0.0.1:6443", Err: "connection refused"}
+		e.Datastore = observe.Datastore{Kind: config.DatastoreSQLite, Err: "kelp is stopped"}
 		e.Unit.Active = "inactive"
 	}
-	hanging := func(e *evidence.Evidence) {
+	hanging := func(e *observe.Evidence) {
 		down(e)
 		e.StatusErr, e.Unit.Active = "deadline exceeded", "active"
 	}
-	degraded := func(e *evidence.Evidence, name, why string) {
+	degraded := func(e *observe.Evidence, name, why string) {
 		e.Status.Ready = false
 		for i, c := range e.Status.Components {
 			if c.Name == name {
@@ -160,104 +160,104 @@ func TestKelpAndAPIServer(t *testing.T) {
 		}
 	}
 	for name, f := range map[string]fault{
-		"stopped":         {down, finding.Problem, []string{"kelp: kelp is not running", "it was stopped", "systemctl start kelp"}},
-		"disabled":        {func(e *evidence.Evidence) { e.Unit.Disabled = true }, finding.Warning, []string{"boot: kelp does not start after a reboot", "systemctl enable kelp"}},
-		"restarts itself": {func(e *evidence.Evidence) { down(e); e.Unit.Active = "active" }, finding.Problem, []string{"probably restarting itself", "if that lasts"}},
-		"failed with an error": {func(e *evidence.Evidence) {
+		"stopped":         {down, issue.Problem, []string{"kelp: kelp is not running", "it was stopped", "systemctl start kelp"}},
+		"disabled":        {func(e *observe.Evidence) { e.Unit.Disabled = true }, issue.Warning, []string{"boot: kelp does not start after a reboot", "systemctl enable kelp"}},
+		"restarts itself": {func(e *observe.Evidence) { down(e); e.Unit.Active = "active" }, issue.Problem, []string{"probably restarting itself", "if that lasts"}},
+		"failed with an error": {func(e *observe.Evidence) {
 			down(e)
 			e.Unit.Active, e.Unit.Exit = "failed", health.Problem{Code: health.StartFailed, Cause: "port 6443 (API server) is in use by socat"}
-		}, finding.Problem, []string{"kelp: kelp is not running", "port 6443 (API server) is in use by socat", "journalctl -u kelp"}},
-		"no unit": {func(e *evidence.Evidence) { down(e); e.Unit = evidence.Unit{} }, finding.Problem, []string{"kelp: kelp is not running", "no systemd unit", "kelp server"}},
-		"restarts": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"kelp: kelp is not running", "port 6443 (API server) is in use by socat", "journalctl -u kelp"}},
+		"no unit": {func(e *observe.Evidence) { down(e); e.Unit = observe.Unit{} }, issue.Problem, []string{"kelp: kelp is not running", "no systemd unit", "kelp server"}},
+		"restarts": {func(e *observe.Evidence) {
 			e.Status.Started, e.Unit.Restarts, e.Unit.Before = noon.Add(-time.Minute), "5", health.Problem{Code: health.DiskFull, Cause: "write 1.wal: no space left on device"}
-		}, finding.Warning, []string{"kelp: systemd restarted kelp 5 times", "no space left on device", "df -h /var/lib/kelp", "free some space"}},
-		"restarting": {func(e *evidence.Evidence) {
+		}, issue.Warning, []string{"kelp: systemd restarted kelp 5 times", "no space left on device", "df -h /var/lib/kelp", "free some space"}},
+		"restarting": {func(e *observe.Evidence) {
 			down(e)
 			e.Unit.Active, e.Unit.Running, e.Unit.Before = "activating", true, health.Problem{Code: health.DatastoreDamaged, Cause: "datastore: failed to read WAL: wal: crc mismatch", Remedy: "see the log"}
-		}, finding.Problem, []string{"kelp: kelp is not running", "wal: crc mismatch", "kelp snapshot restore", "journalctl -u kelp"}},
-		"damaged data of one of several servers": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"kelp: kelp is not running", "wal: crc mismatch", "kelp snapshot restore", "journalctl -u kelp"}},
+		"damaged data of one of several servers": {func(e *observe.Evidence) {
 			down(e)
 			e.Datastore.Kind = config.DatastoreEtcd
-			e.Servers = []evidence.Connection{{Node: "b"}}
+			e.Servers = []observe.Connection{{Node: "b"}}
 			e.Unit.Active, e.Unit.Exit = "failed", health.Problem{Code: health.DatastoreDamaged, Cause: "start etcd: wal: crc mismatch"}
-		}, finding.Problem, []string{"kelp: kelp is not running", "wal: crc mismatch", "systemctl stop kelp; mv /var/lib/kelp/server/db/etcd /root/damaged-etcd; systemctl start kelp"}},
-		"read-only disk": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"kelp: kelp is not running", "wal: crc mismatch", "systemctl stop kelp; mv /var/lib/kelp/server/db/etcd /root/damaged-etcd; systemctl start kelp"}},
+		"read-only disk": {func(e *observe.Evidence) {
 			down(e)
 			e.Unit.Active, e.Unit.Exit = "failed", health.Problem{Code: health.DiskReadOnly, Cause: "datastore: failed to open: read-only file system"}
-		}, finding.Problem, []string{"kelp: kelp is not running", "read-only file system", "dmesg", "mount it writable"}},
-		"killed by the kernel": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"kelp: kelp is not running", "read-only file system", "dmesg", "mount it writable"}},
+		"killed by the kernel": {func(e *observe.Evidence) {
 			down(e)
 			e.Unit.Active, e.Unit.Result, e.Unit.Exit.Cause = "failed", "oom-kill", "containerd: something else"
-		}, finding.Problem, []string{"kelp: kelp is not running", "too little memory"}},
-		"killed after an earlier error": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"kelp: kelp is not running", "too little memory"}},
+		"killed after an earlier error": {func(e *observe.Evidence) {
 			down(e)
 			e.Unit.Active, e.Unit.Result, e.Unit.Before.Cause = "activating", "signal", "stale"
-		}, finding.Problem, []string{"kelp: kelp is not running | it is still starting"}},
-		"rejected change":         {reports(health.Problem{Code: health.ConfigInvalid, Cause: "typo"}), finding.Problem, []string{"kelp: the configuration is invalid", "typo", "kelp config show"}},
-		"copied machine":          {reports(health.Problem{Code: health.MachineCopied, Cause: "two machines"}), finding.Problem, []string{"nodes: two machines", "on the other one"}},
-		"code of a later release": {reports(health.Problem{Code: "new", Object: "x", Severity: health.Warning, Cause: "why", Remedy: "how"}), finding.Warning, []string{"kelp: x: why", "how"}},
-		"degraded for a moment": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"kelp: kelp is not running | it is still starting"}},
+		"rejected change":         {reports(health.Problem{Code: health.ConfigInvalid, Cause: "typo"}), issue.Problem, []string{"kelp: the configuration is invalid", "typo", "kelp config show"}},
+		"copied machine":          {reports(health.Problem{Code: health.MachineCopied, Cause: "two machines"}), issue.Problem, []string{"nodes: two machines", "on the other one"}},
+		"code of a later release": {reports(health.Problem{Code: "new", Object: "x", Severity: health.Warning, Cause: "why", Remedy: "how"}), issue.Warning, []string{"kelp: x: why", "how"}},
+		"degraded for a moment": {func(e *observe.Evidence) {
 			degraded(e, "apiserver", "timed out")
 			e.Status.Components[1].Since = noon.Add(-3 * time.Second)
-		}, finding.Warning, []string{"kelp: component apiserver has been degraded for 3s", "timed out"}},
-		"a component": {func(e *evidence.Evidence) { degraded(e, "kubelet", "PLEG is not healthy") }, finding.Problem, []string{"kelp: component kubelet is degraded", "PLEG is not healthy", "grep kubelet"}},
-		"a component that is retried": {func(e *evidence.Evidence) {
+		}, issue.Warning, []string{"kelp: component apiserver has been degraded for 3s", "timed out"}},
+		"a component": {func(e *observe.Evidence) { degraded(e, "kubelet", "PLEG is not healthy") }, issue.Problem, []string{"kelp: component kubelet is degraded", "PLEG is not healthy", "grep kubelet"}},
+		"a component that is retried": {func(e *observe.Evidence) {
 			degraded(e, "kubelet", "unknown field")
 			for i, c := range e.Status.Components {
 				if c.Name == names.Kubelet {
 					e.Status.Components[i].State, e.Status.Components[i].NextTry = supervisor.Failing, noon.Add(10*time.Minute)
 				}
 			}
-		}, finding.Problem, []string{"kelp: component kubelet failed; the other components keep running", "unknown field", "kelp retries it in 10m, or as soon as its configuration changes"}},
-		"hanging":                         {hanging, finding.Problem, []string{"kelp: kelp does not respond on its status socket: deadline exceeded", "the systemd unit is active, but the process does not respond", "systemctl restart kelp"}},
-		"api: kelp hangs":                 {hanging, finding.Problem, []string{"api: the API server is unreachable", "kelp is running but does not respond"}},
-		"its datastore hangs":             {hanging, finding.Unknown, []string{"datastore: not checked: kelp is running but does not respond"}},
-		"invalid configuration":           {func(e *evidence.Evidence) { e.ConfigErr = "config.yaml:3: unknown key" }, finding.Problem, []string{"kelp: the configuration is invalid", "config.yaml:3: unknown key"}},
-		"api: kelp is down":               {down, finding.Problem, []string{"api: the API server is unreachable", "kelp is not running"}},
-		"checks that need the API server": {down, finding.Unknown, []string{"cluster: nodes, pods", "were not checked: the API server is unreachable"}},
-		"api: datastore unreachable":      {func(e *evidence.Evidence) { e.Datastore.Err, e.API.Err = "context deadline exceeded", "timeout" }, finding.Problem, []string{"api: the API server at https://127.0.0.1:6443 is unreachable", "the datastore does not respond: context deadline exceeded"}},
-		"api: waiting": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"kelp: component kubelet failed; the other components keep running", "unknown field", "kelp retries it in 10m, or as soon as its configuration changes"}},
+		"hanging":                         {hanging, issue.Problem, []string{"kelp: kelp does not respond on its status socket: deadline exceeded", "the systemd unit is active, but the process does not respond", "systemctl restart kelp"}},
+		"api: kelp hangs":                 {hanging, issue.Problem, []string{"api: the API server is unreachable", "kelp is running but does not respond"}},
+		"its datastore hangs":             {hanging, issue.Unknown, []string{"datastore: not checked: kelp is running but does not respond"}},
+		"invalid configuration":           {func(e *observe.Evidence) { e.ConfigErr = "config.yaml:3: unknown key" }, issue.Problem, []string{"kelp: the configuration is invalid", "config.yaml:3: unknown key"}},
+		"api: kelp is down":               {down, issue.Problem, []string{"api: the API server is unreachable", "kelp is not running"}},
+		"checks that need the API server": {down, issue.Unknown, []string{"cluster: nodes, pods", "were not checked: the API server is unreachable"}},
+		"api: datastore unreachable":      {func(e *observe.Evidence) { e.Datastore.Err, e.API.Err = "context deadline exceeded", "timeout" }, issue.Problem, []string{"api: the API server at https://127.0.0.1:6443 is unreachable", "the datastore does not respond: context deadline exceeded"}},
+		"api: waiting": {func(e *observe.Evidence) {
 			e.API.Err = "refused"
 			e.Status.Components[1] = supervisor.Status{Name: "apiserver", State: supervisor.Waiting, WaitingFor: []string{names.Datastore, names.APIListener}}
-		}, finding.Problem, []string{"api:", "it is waiting for datastore, api-listener", "kelp status"}},
-		"api: a certificate": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"api:", "it is waiting for datastore, api-listener", "kelp status"}},
+		"api: a certificate": {func(e *observe.Evidence) {
 			e.API.Err, e.Certificates[1].NotAfter = "x509: expired", noon.Add(-time.Hour)
-		}, finding.Problem, []string{"api:", "certificate kubelet expired", "kelp certificate rotate kubelet"}},
-		"api: another certificate": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"api:", "certificate kubelet expired", "kelp certificate rotate kubelet"}},
+		"api: another certificate": {func(e *observe.Evidence) {
 			e.API.Err, e.Certificates[1].NotAfter = "connection refused", noon.Add(-time.Hour)
-		}, finding.Problem, []string{"api:", "is unreachable | connection refused"}},
-		"api: health checks": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"api:", "is unreachable | connection refused"}},
+		"api: health checks": {func(e *observe.Evidence) {
 			e.API.Failed, e.Datastore.Err = []string{"etcd"}, "timeout"
-		}, finding.Problem, []string{"api: health checks of the API server fail: etcd"}},
-		"api: etcd was slow for a moment": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"api: health checks of the API server fail: etcd"}},
+		"api: etcd was slow for a moment": {func(e *observe.Evidence) {
 			e.API.Failed, e.Datastore.Reads = []string{"etcd", "etcd-readiness"}, []time.Duration{2 * time.Second}
-		}, finding.Warning, []string{"api: the API server reported for a moment that the datastore does not respond", "a read took up to 2s"}},
-		"api: slow": {func(e *evidence.Evidence) {
+		}, issue.Warning, []string{"api: the API server reported for a moment that the datastore does not respond", "a read took up to 2s"}},
+		"api: slow": {func(e *observe.Evidence) {
 			e.API.ListLatency = 3 * time.Second
-			e.Load = evidence.Load{Average: 9, CPUs: 2}
-		}, finding.Warning, []string{"api: the API server is slow: a request took 3s", "too little CPU: the load average is 9.0 with 2 CPUs"}},
-		"api: slow without evidence": {func(e *evidence.Evidence) { e.API.ListLatency = 3 * time.Second }, finding.Warning, []string{"api: the API server is slow", "unknown", "apiserver_current_inflight_requests"}},
-		"api: on an agent": {func(e *evidence.Evidence) {
+			e.Load = observe.Load{Average: 9, CPUs: 2}
+		}, issue.Warning, []string{"api: the API server is slow: a request took 3s", "too little CPU: the load average is 9.0 with 2 CPUs"}},
+		"api: slow without evidence": {func(e *observe.Evidence) { e.API.ListLatency = 3 * time.Second }, issue.Warning, []string{"api: the API server is slow", "unknown", "apiserver_current_inflight_requests"}},
+		"api: on an agent": {func(e *observe.Evidence) {
 			e.Server, e.API.Err = false, "connection refused"
-		}, finding.Problem, []string{"api:", "no server is reachable: connection refused", "on a server: kelp doctor"}},
-		"api: on an agent, with a server that responds": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"api:", "no server is reachable: connection refused", "on a server: kelp doctor"}},
+		"api: on an agent, with a server that responds": {func(e *observe.Evidence) {
 			e.Server = false
 			e.API.Err = "timeout"
-			e.Servers = []evidence.Connection{{Node: "a", Err: "refused"}, {Node: "b"}}
-		}, finding.Problem, []string{"api:", "1 of 2 servers respond, but requests fail: timeout"}},
-		"expired certificate": {func(e *evidence.Evidence) {
+			e.Servers = []observe.Connection{{Node: "a", Err: "refused"}, {Node: "b"}}
+		}, issue.Problem, []string{"api:", "1 of 2 servers respond, but requests fail: timeout"}},
+		"expired certificate": {func(e *observe.Evidence) {
 			e.Certificates[1].NotAfter, e.Certificates[1].DaysLeft = noon.Add(-50*time.Hour), -3
-		}, finding.Problem, []string{"certificates: certificate kubelet expired 3 days ago", "kelp certificate rotate kubelet"}},
-		"damaged certificate": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"certificates: certificate kubelet expired 3 days ago", "kelp certificate rotate kubelet"}},
+		"damaged certificate": {func(e *observe.Evidence) {
 			e.Certificates[1] = pki.Status{Name: "kubelet", Signer: "client-ca", Damaged: "c.crt: contains no certificate"}
-		}, finding.Problem, []string{"certificates: certificate kubelet is damaged", "contains no certificate", "kelp certificate rotate kubelet"}},
-		"certificate that was not renewed": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"certificates: certificate kubelet is damaged", "contains no certificate", "kelp certificate rotate kubelet"}},
+		"certificate that was not renewed": {func(e *observe.Evidence) {
 			e.Certificates[1].NotBefore, e.Certificates[1].NotAfter, e.Certificates[1].DaysLeft = noon.AddDate(0, 0, -24), noon.AddDate(0, 0, 6), 6
-		}, finding.Warning, []string{"certificates: certificate kubelet expires in 6 days", "kelp certificate rotate kubelet"}},
-		"CA that expires": {func(e *evidence.Evidence) { e.Certificates[0].DaysLeft = 100 }, finding.Warning, []string{"certificates: CA server-ca expires in 100 days", "kelp certificate rotate-ca"}},
-		"clock that is behind": {func(e *evidence.Evidence) {
+		}, issue.Warning, []string{"certificates: certificate kubelet expires in 6 days", "kelp certificate rotate kubelet"}},
+		"CA that expires": {func(e *observe.Evidence) { e.Certificates[0].DaysLeft = 100 }, issue.Warning, []string{"certificates: CA server-ca expires in 100 days", "kelp certificate rotate-ca"}},
+		"clock that is behind": {func(e *observe.Evidence) {
 			e.Certificates[1].NotBefore = noon.Add(24 * time.Hour)
-		}, finding.Problem, []string{"certificates: certificate kubelet is not valid before 2026-01-03", "the clock of this machine is behind", "timedatectl"}},
+		}, issue.Problem, []string{"certificates: certificate kubelet is not valid before 2026-01-03", "the clock of this machine is behind", "timedatectl"}},
 	} {
 		f.check(t, name)
 	}
@@ -265,69 +265,69 @@ func TestKelpAndAPIServer(t *testing.T) {
 
 func TestDatastore(t *testing.T) {
 	t.Parallel()
-	etcd := func(e *evidence.Evidence) {
+	etcd := func(e *observe.Evidence) {
 		e.Datastore.Kind, e.Datastore.Fsync, e.Datastore.Commit = config.DatastoreEtcd, 2*time.Millisecond, 4*time.Millisecond
 		e.Datastore.Members = []voters.Member{{Name: "a", Leader: true}, {Name: "b"}, {Name: "c"}}
 	}
 	for name, f := range map[string]fault{
-		"healthy":     {etcd, finding.Good, []string{"datastore: etcd responds in 1ms", "at most 2ms"}},
-		"unreachable": {func(e *evidence.Evidence) { e.Datastore.Err = "timeout" }, finding.Problem, []string{"datastore: the datastore does not respond", "timeout"}},
-		"unreachable because of the disk": {func(e *evidence.Evidence) {
+		"healthy":     {etcd, issue.Good, []string{"datastore: etcd responds in 1ms", "at most 2ms"}},
+		"unreachable": {func(e *observe.Evidence) { e.Datastore.Err = "timeout" }, issue.Problem, []string{"datastore: the datastore does not respond", "timeout"}},
+		"unreachable because of the disk": {func(e *observe.Evidence) {
 			etcd(e)
 			e.Datastore.Fsync, e.Datastore.Err = 4*time.Second, "context deadline exceeded"
-		}, finding.Problem, []string{"datastore: the datastore does not respond", "the disk is slow: 1% of etcd's fsyncs take over 4s", "context deadline exceeded", "vmstat 1 5"}},
-		"kelp is not running": {func(e *evidence.Evidence) { e.Status, e.Datastore.Err = nil, "kelp is stopped" }, finding.Unknown, []string{"datastore: not checked: kelp is not running"}},
-		"external, unreachable": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"datastore: the datastore does not respond", "the disk is slow: 1% of etcd's fsyncs take over 4s", "context deadline exceeded", "vmstat 1 5"}},
+		"kelp is not running": {func(e *observe.Evidence) { e.Status, e.Datastore.Err = nil, "kelp is stopped" }, issue.Unknown, []string{"datastore: not checked: kelp is not running"}},
+		"external, unreachable": {func(e *observe.Evidence) {
 			e.Status = nil
-			e.Datastore = evidence.Datastore{Kind: config.DatastoreExternal, Err: "connection refused"}
-		}, finding.Problem, []string{"datastore: the datastore does not respond", "connection refused", "reachable from this machine"}},
-		"slow disk": {func(e *evidence.Evidence) {
+			e.Datastore = observe.Datastore{Kind: config.DatastoreExternal, Err: "connection refused"}
+		}, issue.Problem, []string{"datastore: the datastore does not respond", "connection refused", "reachable from this machine"}},
+		"slow disk": {func(e *observe.Evidence) {
 			etcd(e)
 			e.Datastore.Reads[0], e.Datastore.Fsync = 400*time.Millisecond, 64*time.Millisecond
-		}, finding.Warning, []string{"datastore: the datastore is slow: a read takes 400ms", "the disk is slow: 1% of etcd's fsyncs take over 64ms", "vmstat 1 5"}},
-		"slow network": {func(e *evidence.Evidence) {
+		}, issue.Warning, []string{"datastore: the datastore is slow: a read takes 400ms", "the disk is slow: 1% of etcd's fsyncs take over 64ms", "vmstat 1 5"}},
+		"slow network": {func(e *observe.Evidence) {
 			etcd(e)
 			e.Datastore.Reads[0], e.Datastore.RoundTrip = 400*time.Millisecond, 200*time.Millisecond
-		}, finding.Warning, []string{"datastore: the datastore is slow", "the network between servers is slow: a round trip takes 200ms"}},
-		"slow network and a busy CPU": {func(e *evidence.Evidence) {
+		}, issue.Warning, []string{"datastore: the datastore is slow", "the network between servers is slow: a round trip takes 200ms"}},
+		"slow network and a busy CPU": {func(e *observe.Evidence) {
 			etcd(e)
-			e.Datastore.Reads[0], e.Datastore.RoundTrip, e.Load.Pressure = 400*time.Millisecond, 200*time.Millisecond, &evidence.Pressure{CPU: 63}
-		}, finding.Warning, []string{"datastore: the datastore is slow", "a round trip takes 200ms", "too little CPU"}},
-		"slow without a known cause": {func(e *evidence.Evidence) { e.Datastore.Reads[0] = 400 * time.Millisecond }, finding.Warning, []string{"datastore: the datastore is slow", "unknown", "top"}},
-		"slow disk below SQLite": {func(e *evidence.Evidence) {
-			e.Host = []finding.Finding{{Level: finding.Warning, Subject: "disk speed", Text: "p95 40ms"}}
-		}, finding.Warning, []string{"datastore: the datastore is slower than recommended", "p95 40ms"}},
-		"slow disk, fast reads": {func(e *evidence.Evidence) { etcd(e); e.Datastore.Commit = 128 * time.Millisecond }, finding.Warning, []string{"datastore: the datastore is slower than recommended", "commits"}},
-		"many leader changes":   {func(e *evidence.Evidence) { etcd(e); e.Datastore.LeaderChanges = 40 }, finding.Warning, []string{"datastore: the etcd leader changed 40 times"}},
-		"unreachable member":    {func(e *evidence.Evidence) { etcd(e); e.Datastore.Members[1].Problem = "unreachable: refused" }, finding.Problem, []string{"datastore: etcd member b: unreachable: refused", "on b: kelp doctor"}},
-		"member without leader": {func(e *evidence.Evidence) {
+			e.Datastore.Reads[0], e.Datastore.RoundTrip, e.Load.Pressure = 400*time.Millisecond, 200*time.Millisecond, &observe.Pressure{CPU: 63}
+		}, issue.Warning, []string{"datastore: the datastore is slow", "a round trip takes 200ms", "too little CPU"}},
+		"slow without a known cause": {func(e *observe.Evidence) { e.Datastore.Reads[0] = 400 * time.Millisecond }, issue.Warning, []string{"datastore: the datastore is slow", "unknown", "top"}},
+		"slow disk below SQLite": {func(e *observe.Evidence) {
+			e.Host = []issue.Issue{{Level: issue.Warning, Subject: "disk speed", Text: "p95 40ms"}}
+		}, issue.Warning, []string{"datastore: the datastore is slower than recommended", "p95 40ms"}},
+		"slow disk, fast reads": {func(e *observe.Evidence) { etcd(e); e.Datastore.Commit = 128 * time.Millisecond }, issue.Warning, []string{"datastore: the datastore is slower than recommended", "commits"}},
+		"many leader changes":   {func(e *observe.Evidence) { etcd(e); e.Datastore.LeaderChanges = 40 }, issue.Warning, []string{"datastore: the etcd leader changed 40 times"}},
+		"unreachable member":    {func(e *observe.Evidence) { etcd(e); e.Datastore.Members[1].Problem = "unreachable: refused" }, issue.Problem, []string{"datastore: etcd member b: unreachable: refused", "on b: kelp doctor"}},
+		"member without leader": {func(e *observe.Evidence) {
 			etcd(e)
-			e.Servers = []evidence.Connection{{Node: "b"}}
+			e.Servers = []observe.Connection{{Node: "b"}}
 			e.Datastore.Members[1].Problem, e.Datastore.Members[1].URLs = "has no leader", []string{"https://10.0.0.9:2379"}
-		}, finding.Problem, []string{"datastore: etcd member b: has no leader", "2380/tcp is blocked between servers"}},
-		"no redundancy": {func(e *evidence.Evidence) { etcd(e); e.Datastore.Members[1].Problem = "unreachable" }, finding.Warning, []string{"datastore: 1 of 3 etcd voters are unreachable: etcd loses quorum if another voter fails"}},
-		"no quorum": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"datastore: etcd member b: has no leader", "2380/tcp is blocked between servers"}},
+		"no redundancy": {func(e *observe.Evidence) { etcd(e); e.Datastore.Members[1].Problem = "unreachable" }, issue.Warning, []string{"datastore: 1 of 3 etcd voters are unreachable: etcd loses quorum if another voter fails"}},
+		"no quorum": {func(e *observe.Evidence) {
 			etcd(e)
 			e.Datastore.Members[1].Problem, e.Datastore.Members[2].Problem, e.Datastore.Err = "unreachable", "unreachable", "timeout"
-		}, finding.Problem, []string{"datastore: etcd lost quorum: 2 of 3 voters are unreachable", "KELP_CLUSTER_RESET=true"}},
-		"no leader": {func(e *evidence.Evidence) {
-			e.Datastore = evidence.Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
-			e.Servers = []evidence.Connection{{Node: "b", Err: "i/o timeout"}, {Node: "c", Silent: true}}
-		}, finding.Problem, []string{"datastore: the datastore does not respond", "2 of 3 servers do not respond, so etcd has no quorum here: b: i/o timeout; c accepts connections, but does not respond", "permanently lost"}},
-		"no leader, reachable servers": {func(e *evidence.Evidence) {
-			e.Datastore = evidence.Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
-			e.Servers = []evidence.Connection{{Node: "b"}, {Node: "c"}}
-		}, finding.Problem, []string{"datastore: the datastore does not respond", "etcd has no leader here, although 2 of 2 other servers respond", "2380/tcp"}},
-		"no leader of a single member": {func(e *evidence.Evidence) {
-			e.Datastore = evidence.Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timed out", Fsync: 4 * time.Second}
-		}, finding.Problem, []string{"datastore: the datastore does not respond", "the disk is slow", "timed out"}},
-		"full disk": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"datastore: etcd lost quorum: 2 of 3 voters are unreachable", "KELP_CLUSTER_RESET=true"}},
+		"no leader": {func(e *observe.Evidence) {
+			e.Datastore = observe.Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
+			e.Servers = []observe.Connection{{Node: "b", Err: "i/o timeout"}, {Node: "c", Silent: true}}
+		}, issue.Problem, []string{"datastore: the datastore does not respond", "2 of 3 servers do not respond, so etcd has no quorum here: b: i/o timeout; c accepts connections, but does not respond", "permanently lost"}},
+		"no leader, reachable servers": {func(e *observe.Evidence) {
+			e.Datastore = observe.Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timeout"}
+			e.Servers = []observe.Connection{{Node: "b"}, {Node: "c"}}
+		}, issue.Problem, []string{"datastore: the datastore does not respond", "etcd has no leader here, although 2 of 2 other servers respond", "2380/tcp"}},
+		"no leader of a single member": {func(e *observe.Evidence) {
+			e.Datastore = observe.Datastore{Kind: config.DatastoreEtcd, NoLeader: true, Err: "timed out", Fsync: 4 * time.Second}
+		}, issue.Problem, []string{"datastore: the datastore does not respond", "the disk is slow", "timed out"}},
+		"full disk": {func(e *observe.Evidence) {
 			e.Datastore.Err = "timeout"
-			e.Host = []finding.Finding{{Level: finding.Problem, Subject: "datastore directory", Text: "the disk of /db is full", Next: []string{"free some space"}}}
-		}, finding.Problem, []string{"datastore: the datastore does not respond", "the disk of /db is full", "free some space"}},
-		"two voters":    {func(e *evidence.Evidence) { etcd(e); e.Datastore.Members = e.Datastore.Members[:2] }, finding.Warning, []string{"datastore: etcd has 2 voters", "join a third server"}},
-		"quota reached": {func(e *evidence.Evidence) { etcd(e); e.Datastore.Alarms = []string{"NOSPACE"} }, finding.Problem, []string{"datastore: etcd raised the alarm NOSPACE", "quota"}},
-		"large":         {func(e *evidence.Evidence) { e.Datastore.Size = 3 << 30 }, finding.Warning, []string{"datastore: the database is large: 3.0 GiB"}},
+			e.Host = []issue.Issue{{Level: issue.Problem, Subject: "datastore directory", Text: "the disk of /db is full", Next: []string{"free some space"}}}
+		}, issue.Problem, []string{"datastore: the datastore does not respond", "the disk of /db is full", "free some space"}},
+		"two voters":    {func(e *observe.Evidence) { etcd(e); e.Datastore.Members = e.Datastore.Members[:2] }, issue.Warning, []string{"datastore: etcd has 2 voters", "join a third server"}},
+		"quota reached": {func(e *observe.Evidence) { etcd(e); e.Datastore.Alarms = []string{"NOSPACE"} }, issue.Problem, []string{"datastore: etcd raised the alarm NOSPACE", "quota"}},
+		"large":         {func(e *observe.Evidence) { e.Datastore.Size = 3 << 30 }, issue.Warning, []string{"datastore: the database is large: 3.0 GiB"}},
 	} {
 		f.check(t, name)
 	}
@@ -340,21 +340,21 @@ func TestControllers(t *testing.T) {
 		return coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: objects.LeaderLease}, Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder, RenewTime: &at, LeaseDurationSeconds: ptr.To(int32(15))}}
 	}
 	for name, f := range map[string]fault{
-		"on this server":    {func(*evidence.Evidence) {}, finding.Good, []string{"controllers: controller-manager and scheduler run on this server"}},
-		"on another server": {func(e *evidence.Evidence) { e.Cluster.Leases = []coordinationv1.Lease{lease("b", time.Second)} }, finding.Good, []string{"controllers:", "run on b"}},
-		"missing role": {func(e *evidence.Evidence) {
+		"on this server":    {func(*observe.Evidence) {}, issue.Good, []string{"controllers: controller-manager and scheduler run on this server"}},
+		"on another server": {func(e *observe.Evidence) { e.Cluster.Leases = []coordinationv1.Lease{lease("b", time.Second)} }, issue.Good, []string{"controllers:", "run on b"}},
+		"missing role": {func(e *observe.Evidence) {
 			e.Cluster.Denied = map[string][]string{"system:kube-controller-manager": {"list deployments"}}
-		}, finding.Problem, []string{"controllers: kube-controller-manager is not allowed to list deployments", "system:kube-controller-manager was changed or deleted", "systemctl restart kelp"}},
-		"lease that is not renewed": {func(e *evidence.Evidence) { e.Cluster.Leases = []coordinationv1.Lease{lease("b", time.Minute)} }, finding.Problem, []string{"controllers: b has not renewed the leader lease for 60s", "on b: kelp doctor"}},
-		"lease without holder":      {func(e *evidence.Evidence) { e.Cluster.Leases = []coordinationv1.Lease{lease("", time.Second)} }, finding.Problem, []string{"controllers: no server holds the leader lease"}},
-		"deployment that is not processed": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"controllers: kube-controller-manager is not allowed to list deployments", "system:kube-controller-manager was changed or deleted", "systemctl restart kelp"}},
+		"lease that is not renewed": {func(e *observe.Evidence) { e.Cluster.Leases = []coordinationv1.Lease{lease("b", time.Minute)} }, issue.Problem, []string{"controllers: b has not renewed the leader lease for 60s", "on b: kelp doctor"}},
+		"lease without holder":      {func(e *observe.Evidence) { e.Cluster.Leases = []coordinationv1.Lease{lease("", time.Second)} }, issue.Problem, []string{"controllers: no server holds the leader lease"}},
+		"deployment that is not processed": {func(e *observe.Evidence) {
 			e.Cluster.Deployments[0].Generation, e.Cluster.Deployments[0].CreationTimestamp = 2, ago(time.Hour)
-		}, finding.Problem, []string{"controllers: deployment kube-system/coredns was changed 60m ago, and no controller has processed the change", "does not process its queue"}},
-		"deployment that was just changed": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"controllers: deployment kube-system/coredns was changed 60m ago, and no controller has processed the change", "does not process its queue"}},
+		"deployment that was just changed": {func(e *observe.Evidence) {
 			d := &e.Cluster.Deployments[0]
 			d.Generation, d.CreationTimestamp = 2, ago(time.Hour)
 			d.ManagedFields = []metav1.ManagedFieldsEntry{{Time: ptr.To(ago(time.Second))}}
-		}, finding.Good, []string{"controllers:"}},
+		}, issue.Good, []string{"controllers:"}},
 	} {
 		f.check(t, name)
 	}
@@ -362,7 +362,7 @@ func TestControllers(t *testing.T) {
 
 func TestFailedRequestsAreNotReportedAsGood(t *testing.T) {
 	t.Parallel()
-	for subject, lists := range map[string][]string{finding.SubjectControllers: {"permissions", "leases", "deployments"}, finding.SubjectPods: {"pods"}} {
+	for subject, lists := range map[string][]string{issue.SubjectControllers: {"permissions", "leases", "deployments"}, issue.SubjectPods: {"pods"}} {
 		for _, list := range lists {
 			e := healthy()
 			e.Cluster.Errs = map[string]string{list: "context deadline exceeded"}

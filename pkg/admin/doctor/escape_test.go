@@ -14,9 +14,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
@@ -24,7 +24,7 @@ import (
 const hostile = "x; touch /tmp/owned\x1b[2J\x1b]52;c;ZXZpbA==\a\u009b2J\u202e\nproblem  forged"
 
 // attacked returns evidence with hostile text in all such fields.
-func attacked() evidence.Evidence {
+func attacked() observe.Evidence {
 	e := healthy()
 	crashing := waitingPod("web", "CrashLoopBackOff", "")
 	crashing.Status.ContainerStatuses[0].Name = hostile
@@ -32,7 +32,7 @@ func attacked() evidence.Evidence {
 	e.Cluster.Events = []corev1.Event{event("Job", hostile, "FailedCreate", "is forbidden: "+hostile, time.Minute), event(hostile, "x", "FailedCreate", "exceeded quota", time.Minute)}
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("agent"))
 	e.Cluster.Nodes[1].Status.Conditions[0].Status, e.Cluster.Nodes[1].Status.Conditions[0].Message = corev1.ConditionFalse, hostile
-	e.Connections = []evidence.Connection{{Node: "agent", Address: net.JoinHostPort(hostile, "10250"), Err: "timeout"}}
+	e.Connections = []observe.Connection{{Node: "agent", Address: net.JoinHostPort(hostile, "10250"), Err: "timeout"}}
 	old := metav1.NewMicroTime(noon.Add(-time.Hour))
 	e.Cluster.Leases = []coordinationv1.Lease{{ObjectMeta: metav1.ObjectMeta{Name: objects.LeaderLease}, Spec: coordinationv1.LeaseSpec{HolderIdentity: ptr.To(hostile), RenewTime: &old, LeaseDurationSeconds: ptr.To(int32(15))}}}
 	e.Cluster.Snapshots[0].Status = apis.SnapshotStatus{State: "Failed", Message: hostile}

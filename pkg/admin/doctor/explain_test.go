@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 func TestCauseStandsWithTheFailureThatItExplains(t *testing.T) {
@@ -42,10 +42,10 @@ func TestCauseStandsWithTheFailureThatItExplains(t *testing.T) {
 		a.pod(0).Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DB_HOST", Value: c.host}}
 		c.change(a)
 		r := Diagnose(e)
-		explained := slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
-			return f.Level == finding.Problem && strings.Contains(f.Cause, c.cause) && strings.Contains(strings.Join(f.Details, " "), c.detail)
+		explained := slices.ContainsFunc(r.Findings, func(f issue.Issue) bool {
+			return f.Level == issue.Problem && strings.Contains(f.Cause, c.cause) && strings.Contains(strings.Join(f.Details, " "), c.detail)
 		})
-		if !explained || r.Count(finding.Warning) > 0 {
+		if !explained || r.Count(issue.Warning) > 0 {
 			t.Errorf("%s: want one problem with the cause %q, and no warning beside it:\n%s", name, c.cause, printed(t, r))
 		}
 	}
@@ -65,7 +65,7 @@ func TestFailingPodIsComparedWithTheAddressesInItsConfigMap(t *testing.T) {
 			a.answer(allFail)
 		}
 		r := Diagnose(e)
-		if slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Level == finding.Note && f.Cause == want }) != fails {
+		if slices.ContainsFunc(r.Findings, func(f issue.Issue) bool { return f.Level == issue.Note && f.Cause == want }) != fails {
 			t.Errorf("want the note only for a pod that fails (%t):\n%s", fails, printed(t, r))
 		}
 	}

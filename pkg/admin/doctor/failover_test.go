@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -32,7 +32,7 @@ func replicaOn(node, kind, name string) corev1.Pod {
 }
 
 // diagnoseWorker returns the report for a server and the agent worker, which has one replica.
-func diagnoseWorker(t *testing.T, changes ...func(*evidence.Evidence)) (Report, string) {
+func diagnoseWorker(t *testing.T, changes ...func(*observe.Evidence)) (Report, string) {
 	e := healthy()
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("worker"))
 	e.Cluster.Deployments[0].UID = "coredns"
@@ -41,11 +41,11 @@ func diagnoseWorker(t *testing.T, changes ...func(*evidence.Evidence)) (Report, 
 	for _, change := range changes {
 		change(&e)
 	}
-	e.Failover.Pods = evidence.PlacePods(e.Cluster)
+	e.Failover.Pods = observe.PlacePods(e.Cluster)
 	r := Diagnose(e)
 	var text strings.Builder
 	for _, f := range r.Findings {
-		if f.Level == finding.Good { // only JSON has their texts
+		if f.Level == issue.Good { // only JSON has their texts
 			fmt.Fprintln(&text, f.Text)
 		}
 	}
@@ -57,13 +57,13 @@ func diagnoseWorker(t *testing.T, changes ...func(*evidence.Evidence)) (Report, 
 
 func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 	t.Parallel()
-	type changes = []func(*evidence.Evidence)
-	pod := func(change func(*corev1.Pod)) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) { change(&e.Cluster.Pods[0]) }
+	type changes = []func(*observe.Evidence)
+	pod := func(change func(*corev1.Pod)) func(*observe.Evidence) {
+		return func(e *observe.Evidence) { change(&e.Cluster.Pods[0]) }
 	}
 	stateful := pod(func(p *corev1.Pod) { p.OwnerReferences[0].Kind = "StatefulSet" })
-	volume := func(err error) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	volume := func(err error) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			r := planning.Rescue{Err: err}
 			r.Copy.Kind = copies.Backup
 			r.Claim, r.Copy.Time = &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data"}}, noon.Add(-5*time.Hour)
@@ -71,30 +71,30 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 			e.Cluster.Pods[0].Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 		}
 	}
-	servers := func(names ...string) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	servers := func(names ...string) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			e.Datastore.Members = []voters.Member{{Name: "main"}}
 			for _, name := range names {
-				e.Servers = append(e.Servers, evidence.Connection{Node: name})
+				e.Servers = append(e.Servers, observe.Connection{Node: name})
 				e.Datastore.Members = append(e.Datastore.Members, voters.Member{Name: name})
 			}
 		}
 	}
-	dead := func(e *evidence.Evidence) {
+	dead := func(e *observe.Evidence) {
 		e.Failover.Silent = map[string]bool{"worker": true}
 		e.Failover.Dead = map[string]bool{"worker": true}
 	}
-	unreachable := func(e *evidence.Evidence) {
+	unreachable := func(e *observe.Evidence) {
 		n := &e.Cluster.Nodes[1]
-		n.Status.Conditions[0].Status, n.Spec.Taints = corev1.ConditionUnknown, []corev1.Taint{evidence.UnreachableTaint}
+		n.Status.Conditions[0].Status, n.Spec.Taints = corev1.ConditionUnknown, []corev1.Taint{observe.UnreachableTaint}
 		n.Spec.Taints[0].TimeAdded = new(ago(time.Minute))
 	}
-	declared := func(e *evidence.Evidence) { e.Cluster.Nodes[1].Spec.Taints = []corev1.Taint{machines.LostTaint} }
+	declared := func(e *observe.Evidence) { e.Cluster.Nodes[1].Spec.Taints = []corev1.Taint{machines.LostTaint} }
 	for want, list := range map[string]changes{
 		"if main fails|the only server|if worker fails|about 30s: ReplicaSet shop/web": nil,
 
-		"about 6m: ReplicaSet": {func(e *evidence.Evidence) { e.Config.Failover.Disable = true }},
-		"machines alone: worker": {func(e *evidence.Evidence) {
+		"about 6m: ReplicaSet": {func(e *observe.Evidence) { e.Config.Failover.Disable = true }},
+		"machines alone: worker": {func(e *observe.Evidence) {
 			e.Cluster.Pods = append(e.Cluster.Pods, replicaOn("main", "ReplicaSet", "web"))
 		}},
 		"kelp node lost: StatefulSet shop/web": {stateful},
@@ -115,7 +115,7 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 		"already have a replacement":             {dead, pod(func(p *corev1.Pod) { p.DeletionTimestamp = new(ago(0)) })},
 		"wait until|web-0|kelp node lost worker": {dead, stateful},
 		"Pending: its volume is on node worker":  {unreachable, volume(nil), pod(func(p *corev1.Pod) { p.Spec.NodeName = "" })},
-		"its machine is up":                      {unreachable, func(e *evidence.Evidence) { e.Connections = []evidence.Connection{{Node: "worker", Err: "refused"}} }},
+		"its machine is up":                      {unreachable, func(e *observe.Evidence) { e.Connections = []observe.Connection{{Node: "worker", Err: "refused"}} }},
 		"declared lost|kelp node evict worker":   {unreachable, declared},
 		"has returned, but is still out":         {declared},
 	} {
@@ -127,7 +127,7 @@ func TestDoctorPredictsEffectsOfLoss(t *testing.T) {
 
 func TestRisksOfLargeClusterAreShortAndNoWarnings(t *testing.T) {
 	t.Parallel()
-	r, text := diagnoseWorker(t, func(e *evidence.Evidence) {
+	r, text := diagnoseWorker(t, func(e *observe.Evidence) {
 		for i := range 1000 {
 			name := fmt.Sprint("n", i)
 			e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode(name))

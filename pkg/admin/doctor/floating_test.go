@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/network"
+	"github.com/kelp-project/kelp/pkg/admin/checks/network"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
@@ -24,7 +24,7 @@ func TestFloatingAddressesWithoutAHolderAreReported(t *testing.T) {
 		"warning this machine cannot announce floating address 192.0.2.5 ": {Problem: "interface eth0 is down"},
 	} {
 		s.Address = netip.MustParseAddr("192.0.2.5")
-		e := evidence.Evidence{Status: &localapi.Status{}, Floating: []floating.Status{s}}
+		e := observe.Evidence{Status: &localapi.Status{}, Floating: []floating.Status{s}}
 		e.Cluster.Nodes = make([]corev1.Node, 1)
 		e.Cluster.Nodes[0].Name = "off"
 		got := network.CheckFloating(e)
@@ -42,7 +42,7 @@ func TestOtherLoadBalancersBesideServiceLBAreReported(t *testing.T) {
 		"mirror.example:5000/kube-vip-cloud-provider:v0.0.1": "kube-vip",
 		"example.com/speaker:1":                              "",
 	} {
-		var e evidence.Evidence
+		var e observe.Evidence
 		pod := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Image: image}}}, Status: corev1.PodStatus{Phase: corev1.PodRunning}}
 		e.Cluster.Pods = []corev1.Pod{pod, pod}
 		got := network.CheckOtherLoadBalancers(e)

@@ -15,10 +15,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/proxy/table"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -134,22 +133,22 @@ func TestWorkloadIsJudgedByItsHistory(t *testing.T) {
 		"events have ended":       {podEvents("Odd", false, 25, 23, 21), "", ""},
 		"events of a namesake":    {podEvents("Odd", true, 5, 3, 1), "", ""},
 		"events of reboots":       {podEvents("FailedMount", false, 5, 3, 1), "", ""},
-		"evictions":               {podEvents("Evicted", true, 30, 20, 10), "Evicted: as it is", verdict.WorkloadUnstable},
+		"evictions":               {podEvents("Evicted", true, 30, 20, 10), "Evicted: as it is", issue.WorkloadUnstable},
 		"one eviction":            {podEvents("Evicted", true, 1), "", ""},
-		"rare crashes":            {restartedAfter("Error", 1, time.Hour, "0"), "4 times in all", verdict.WorkloadUnstable},
+		"rare crashes":            {restartedAfter("Error", 1, time.Hour, "0"), "4 times in all", issue.WorkloadUnstable},
 		"reboots":                 {restartedAfter("Error", 143, 15*time.Minute, "0"), "", ""},
 		"one crash after reboots": {restartedAfter("Error", 1, 35*time.Minute, "0"), "", ""},
 		"worker that ends":        {restartedAfter("Completed", 0, time.Hour, "0"), "", ""},
-		"memory limit":            {restartedAfter("OOMKilled", 137, time.Hour, "64Mi"), "than its limit of 64Mi", verdict.WorkloadUnstable},
+		"memory limit":            {restartedAfter("OOMKilled", 137, time.Hour, "64Mi"), "than its limit of 64Mi", issue.WorkloadUnstable},
 		"memory of the node":      {restartedAfter("OOMKilled", 137, 35*time.Minute, "0"), "node main ran out of memory", ""},
-		"Job hangs":               {runsEachMinute(batchv1.ForbidConcurrent, 5*time.Minute, time.Second), "skips its runs: Job dump-2", verdict.CronJobFailing},
+		"Job hangs":               {runsEachMinute(batchv1.ForbidConcurrent, 5*time.Minute, time.Second), "skips its runs: Job dump-2", issue.CronJobFailing},
 		"Job is always slow":      {runsEachMinute(batchv1.ForbidConcurrent, 5*time.Minute, 4*time.Minute), "", ""},
 		"one skipped run":         {runsEachMinute(batchv1.ForbidConcurrent, 2*time.Minute, time.Second), "", ""},
-		"runs are replaced":       {runsEachMinute(batchv1.ReplaceConcurrent, time.Second, time.Second), "is Replace", verdict.CronJobFailing},
-		"runs do not start":       {runsEachMinute(batchv1.AllowConcurrent, 5*time.Minute, time.Second), "not created their Jobs", verdict.CronJobFailing},
-		"outdated pod":            {brokenStatefulPod("old", 0), "delete pod db-0", verdict.WorkloadDown},
-		"current pod":             {brokenStatefulPod("new", 0), "correct its name", verdict.WorkloadDown},
-		"pod below the partition": {brokenStatefulPod("old", 1), "correct its name", verdict.WorkloadDown},
+		"runs are replaced":       {runsEachMinute(batchv1.ReplaceConcurrent, time.Second, time.Second), "is Replace", issue.CronJobFailing},
+		"runs do not start":       {runsEachMinute(batchv1.AllowConcurrent, 5*time.Minute, time.Second), "not created their Jobs", issue.CronJobFailing},
+		"outdated pod":            {brokenStatefulPod("old", 0), "delete pod db-0", issue.WorkloadDown},
+		"current pod":             {brokenStatefulPod("new", 0), "correct its name", issue.WorkloadDown},
+		"pod below the partition": {brokenStatefulPod("old", 1), "correct its name", issue.WorkloadDown},
 	})
 }
 
@@ -188,12 +187,12 @@ func TestSiteIsJudgedAsVisitorsSeeIt(t *testing.T) {
 		a.e.Cluster.Websites[0].Kind = "IngressRoute"
 	}
 	checkStories(t, map[string]story{
-		"hangs":       {ends(routing.StatusUnanswered), "does not answer", verdict.SiteDown},
-		"loops":       {ends(http.StatusFound), "X-Forwarded-Proto", verdict.SiteDown},
-		"shadowed":    {shadowed(false), "Ingress old/web takes the requests for a.test/", verdict.SiteDown},
+		"hangs":       {ends(routing.StatusUnanswered), "does not answer", issue.SiteDown},
+		"loops":       {ends(http.StatusFound), "X-Forwarded-Proto", issue.SiteDown},
+		"shadowed":    {shadowed(false), "Ingress old/web takes the requests for a.test/", issue.SiteDown},
 		"duplicate":   {shadowed(true), "without effect", ""},
-		"port taken":  {portTaken, "nginx has port 80", verdict.SiteDown},
-		"no listener": {func(a application) { a.e.Cluster.Websites[0].NoListener = true }, "none of its listeners", verdict.SiteDown},
+		"port taken":  {portTaken, "nginx has port 80", issue.SiteDown},
+		"no listener": {func(a application) { a.e.Cluster.Websites[0].NoListener = true }, "none of its listeners", issue.SiteDown},
 	})
 }
 
@@ -202,8 +201,8 @@ func TestFailedDeletionOfChartIsNoFailedInstallation(t *testing.T) {
 	var chart apis.HelmChart
 	chart.DeletionTimestamp = new(ago(time.Minute))
 	chart.Status.Conditions = []metav1.Condition{{Type: apis.ChartFailed, Status: "True"}}
-	add := func(e *evidence.Evidence) { e.Cluster.Charts = []apis.HelmChart{chart} }
-	fault{add, finding.Problem, []string{"cannot be deleted"}}.check(t, "deleted chart")
+	add := func(e *observe.Evidence) { e.Cluster.Charts = []apis.HelmChart{chart} }
+	fault{add, issue.Problem, []string{"cannot be deleted"}}.check(t, "deleted chart")
 }
 
 func TestLaterHostPortIsReported(t *testing.T) {
@@ -220,7 +219,7 @@ func TestLaterHostPortIsReported(t *testing.T) {
 		}
 	}
 	checkStories(t, map[string]story{
-		"all addresses": {at("", "10.0.0.9"), "shop/web-0 has the hostPort 80", verdict.SiteDown},
+		"all addresses": {at("", "10.0.0.9"), "shop/web-0 has the hostPort 80", issue.SiteDown},
 		"one address":   {at("", "10.0.0.9", "10.0.0.8"), "hostPort 80", ""},
 		"another node":  {at("", "10.0.0.8"), "", ""},
 		"loopback":      {at("127.0.0.1", "10.0.0.9"), "", ""},

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/storage"
+	"github.com/kelp-project/kelp/pkg/admin/checks/storage"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 )
 
@@ -13,7 +13,7 @@ func TestEachMissingImageIsNamed(t *testing.T) {
 	t.Parallel()
 	full, off := imagestore.Absence{Server: "b", Reason: "not enough disk space"}, imagestore.Absence{Server: "c", Unreachable: true}
 	var got []string
-	for _, f := range storage.CheckImages(evidence.Evidence{Images: evidence.Images{List: []imagestore.Status{
+	for _, f := range storage.CheckImages(observe.Evidence{Images: observe.Images{List: []imagestore.Status{
 		{Name: "lost:1", Missing: []imagestore.Absence{{Server: "a"}}},
 		{Name: "lost:2", Missing: []imagestore.Absence{{Server: "a"}, off}},
 		{Name: "shop:1", Servers: []string{"a"}, Missing: []imagestore.Absence{full, off}},
@@ -29,7 +29,7 @@ func TestEachMissingImageIsNamed(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if found := storage.CheckImages(evidence.Evidence{}); len(found) > 0 {
+	if found := storage.CheckImages(observe.Evidence{}); len(found) > 0 {
 		t.Errorf("without images: %v", found)
 	}
 }

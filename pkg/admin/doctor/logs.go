@@ -11,9 +11,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -42,7 +42,7 @@ func (r Report) AddLogs(ctx context.Context, cfg config.Config, user rest.Impers
 }
 
 // AddVisibleLogs adds the log lines that the user may read to a report about what the user sees.
-func (r Report) AddVisibleLogs(ctx context.Context, v evidence.Visible) {
+func (r Report) AddVisibleLogs(ctx context.Context, v observe.Visible) {
 	r.addLogs(ctx, v.Client.Kube)
 }
 
@@ -73,15 +73,15 @@ func (r Report) addLogs(ctx context.Context, client kubernetes.Interface) {
 	reading.Wait()
 }
 
-func readLog(ctx context.Context, client kubernetes.Interface, from finding.LogSource) (log finding.Log, allowed bool) {
-	log = finding.Log{Pod: from.Pod, Container: from.Container, Lines: []string{}}
+func readLog(ctx context.Context, client kubernetes.Interface, from issue.LogSource) (log issue.Log, allowed bool) {
+	log = issue.Log{Pod: from.Pod, Container: from.Container, Lines: []string{}}
 	options := corev1.PodLogOptions{Container: from.Container, Previous: from.Previous, TailLines: new(readLines), LimitBytes: new(readBytes)}
 	text, err := client.CoreV1().Pods(from.Namespace).GetLogs(from.Pod, &options).DoRaw(ctx)
 	switch {
 	case apierrors.IsForbidden(err):
-		return finding.Log{}, false
+		return issue.Log{}, false
 	case err != nil:
-		log.Err = evidence.RequestCause(err.Error())
+		log.Err = observe.RequestCause(err.Error())
 	case bytes.HasPrefix(text, []byte("unable to retrieve container logs for ")): // the kubelet writes that
 		log.Err = "the container has just been replaced"
 	default:
@@ -90,7 +90,7 @@ func readLog(ctx context.Context, client kubernetes.Interface, from finding.LogS
 	return log, true
 }
 
-func printLog(t printable.Table, l finding.Log) {
+func printLog(t printable.Table, l issue.Log) {
 	name := "log of " + l.Pod + ", container " + l.Container
 	switch {
 	case l.Err != "":

@@ -10,12 +10,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
@@ -37,7 +36,7 @@ func TestMountThatFailsIsNamed(t *testing.T) {
 		p := waitingPod("web", "RunContainerError", `error mounting "/x" to rootfs at "/etc/app/b": not a directory`)
 		p.Spec = decoded[corev1.PodSpec](t, `{nodeName: main, volumes: [{name: a, configMap: {}}],
  containers: [{name: c, volumeMounts: [{name: a, mountPath: `+outer+`}, {name: b, mountPath: /etc/app/b}]}]}`)
-		fault{func(e *evidence.Evidence) { e.Cluster.Pods = []corev1.Pod{p} }, finding.Problem, []string{"volume b cannot", want}}.check(t, outer)
+		fault{func(e *observe.Evidence) { e.Cluster.Pods = []corev1.Pod{p} }, issue.Problem, []string{"volume b cannot", want}}.check(t, outer)
 	}
 }
 
@@ -88,8 +87,8 @@ func TestAddressThatAReadyPodSurvivesIsNoCause(t *testing.T) {
 	failing := a.pod(1)
 	failing.Spec.Containers[0].Env = env
 	failing.Status.Conditions = nil
-	explain := func() finding.Finding {
-		return finding.Explain([]finding.Finding{{Cause: "it exited", Suspects: workloads.Suspects(e, failing)}})[0]
+	explain := func() issue.Issue {
+		return issue.Explain([]issue.Issue{{Cause: "it exited", Suspects: workloads.Suspects(e, failing)}})[0]
 	}
 	a.pod(0).Spec.Containers = []corev1.Container{{Name: "web"}}
 	if f := explain(); f.Cause != "it may fail because "+fault {
@@ -128,12 +127,12 @@ func TestSiteWhoseHomePageHasJustFailedIsNotReady(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		seen routing.Outcomes
-		want verdict.State
+		want issue.State
 	}{
-		"the first request":   {routing.Outcomes{Requests: 1, Failed: 1, Status: 500, HomeFails: true}, verdict.Degraded},
-		"beside static files": {routing.Outcomes{Requests: 32, Failed: 9, Status: 499, Working: 5, HomeFails: true}, verdict.Degraded},
-		"before its new pod":  {routing.Outcomes{Requests: 1, Failed: 1, Status: 500, SinceFailure: 2 * time.Minute, HomeFails: true}, verdict.Ready},
-		"another page":        {routing.Outcomes{Requests: 1, Failed: 1, Status: 500}, verdict.Ready},
+		"the first request":   {routing.Outcomes{Requests: 1, Failed: 1, Status: 500, HomeFails: true}, issue.Degraded},
+		"beside static files": {routing.Outcomes{Requests: 32, Failed: 9, Status: 499, Working: 5, HomeFails: true}, issue.Degraded},
+		"before its new pod":  {routing.Outcomes{Requests: 1, Failed: 1, Status: 500, SinceFailure: 2 * time.Minute, HomeFails: true}, issue.Ready},
+		"another page":        {routing.Outcomes{Requests: 1, Failed: 1, Status: 500}, issue.Ready},
 	} {
 		e := healthy()
 		addSite(&e)
@@ -142,7 +141,7 @@ func TestSiteWhoseHomePageHasJustFailedIsNotReady(t *testing.T) {
 		if got := sites.Judge(e)[0]; got.State != c.want {
 			t.Errorf("%s: got %+v, want %s", name, got, c.want)
 		}
-		if judge.Survey(e).Has(verdict.SiteDown) {
+		if judge.Survey(e).Has(issue.SiteDown) {
 			t.Errorf("%s: one visitor has caused an alert", name)
 		}
 	}
@@ -164,7 +163,7 @@ func TestSidecarDoesNotHideAFailedJob(t *testing.T) {
 
 func TestFailedRequestsShowTheLogOfTheDatabase(t *testing.T) {
 	t.Parallel()
-	for failed, level := range map[int]finding.Level{10: finding.Note, 32: finding.Problem} {
+	for failed, level := range map[int]issue.Level{10: issue.Note, 32: issue.Problem} {
 		e := healthy()
 		addApplication(&e, "db", 1)
 		addApplication(&e, "web", 1)
@@ -182,10 +181,10 @@ func TestFailedRequestsShowTheLogOfTheDatabase(t *testing.T) {
 
 func TestClaimWithoutAVolumeToBindIsNamed(t *testing.T) {
 	t.Parallel()
-	fault{func(e *evidence.Evidence) {
+	fault{func(e *observe.Evidence) {
 		p := pendingPod("web", "0/1 nodes are available: 1 node(s) didn't find available persistent volumes to bind.")
 		p.Spec.Volumes = decoded[[]corev1.Volume](t, "[{persistentVolumeClaim: {claimName: data}}]")
 		e.Cluster.Pods = []corev1.Pod{p}
 		e.Cluster.Claims = decoded[[]corev1.PersistentVolumeClaim](t, "[{metadata: {namespace: shop, name: data}, status: {phase: Pending}}]")
-	}, finding.Problem, []string{"is Pending", "PersistentVolumeClaim data is not bound"}}.check(t, "no volume")
+	}, issue.Problem, []string{"is Pending", "PersistentVolumeClaim data is not bound"}}.check(t, "no volume")
 }

@@ -14,11 +14,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -31,79 +30,79 @@ import (
 type example struct {
 	name   string
 	alert  health.Code
-	change func(*evidence.Evidence)
+	change func(*observe.Evidence)
 }
 
 // faultsOfCluster are found by checks that are about no site, workload or backup.
 var faultsOfCluster = []example{
-	{"a webhook has no pods", verdict.ClusterProblem, func(e *evidence.Evidence) { setWebhooks(e, webhook("all.guard.test", 0, "*/*")) }},
-	{"a policy rejects heartbeats", verdict.ClusterProblem, func(e *evidence.Evidence) {
-		e.Writes = []evidence.Write{{What: evidence.Heartbeats, Err: "ValidatingAdmissionPolicy 'labels' denied request", Rejected: true}}
+	{"a webhook has no pods", issue.ClusterProblem, func(e *observe.Evidence) { setWebhooks(e, webhook("all.guard.test", 0, "*/*")) }},
+	{"a policy rejects heartbeats", issue.ClusterProblem, func(e *observe.Evidence) {
+		e.Writes = []observe.Write{{What: observe.Heartbeats, Err: "ValidatingAdmissionPolicy 'labels' denied request", Rejected: true}}
 	}},
-	{"the scheduler has lost its role", verdict.ClusterProblem, func(e *evidence.Evidence) {
+	{"the scheduler has lost its role", issue.ClusterProblem, func(e *observe.Evidence) {
 		e.Cluster.Denied = map[string][]string{"system:kube-scheduler": {"list pods"}}
 	}},
-	{"no server renews the leader lease", verdict.ClusterProblem, func(e *evidence.Evidence) {
+	{"no server renews the leader lease", issue.ClusterProblem, func(e *observe.Evidence) {
 		spec := coordinationv1.LeaseSpec{HolderIdentity: new("main"), RenewTime: &metav1.MicroTime{Time: noon.Add(-time.Hour)}, LeaseDurationSeconds: new(int32(15))}
 		e.Cluster.Leases = []coordinationv1.Lease{{ObjectMeta: metav1.ObjectMeta{Name: objects.LeaderLease}, Spec: spec}}
 	}},
-	{"the Service of the cluster DNS was deleted", verdict.ClusterProblem, func(e *evidence.Evidence) {
+	{"the Service of the cluster DNS was deleted", issue.ClusterProblem, func(e *observe.Evidence) {
 		e.DNS.Err = "i/o timeout"
 		e.Cluster.DNS = nil
 	}},
-	{"a tunnel is interrupted", verdict.ClusterProblem, func(e *evidence.Evidence) { e.Cluster.Tunnels["main"] = "no tunnel" }},
-	{"a firewall drops the packets of pods", verdict.ClusterProblem, func(e *evidence.Evidence) {
-		e.Connections = []evidence.Connection{{Node: "far", Address: "10.0.0.2:10250"}, {Node: "far", Address: "10.42.1.0:10250", PodNetwork: true, Err: "i/o timeout"}}
+	{"a tunnel is interrupted", issue.ClusterProblem, func(e *observe.Evidence) { e.Cluster.Tunnels["main"] = "no tunnel" }},
+	{"a firewall drops the packets of pods", issue.ClusterProblem, func(e *observe.Evidence) {
+		e.Connections = []observe.Connection{{Node: "far", Address: "10.0.0.2:10250"}, {Node: "far", Address: "10.42.1.0:10250", PodNetwork: true, Err: "i/o timeout"}}
 	}},
-	{"two machines have a floating address", verdict.ClusterProblem, func(e *evidence.Evidence) {
+	{"two machines have a floating address", issue.ClusterProblem, func(e *observe.Evidence) {
 		a := floating.Status{Claimants: []string{"main", "far"}}
 		a.Address = netip.MustParseAddr("10.0.0.100")
 		a.Node = "main"
 		e.Floating = []floating.Status{a}
 	}},
-	{"the directory of a volume is missing", verdict.ClusterProblem, loseVolume},
-	{"an imported image is lost", verdict.ClusterProblem, func(e *evidence.Evidence) {
+	{"the directory of a volume is missing", issue.ClusterProblem, loseVolume},
+	{"an imported image is lost", issue.ClusterProblem, func(e *observe.Evidence) {
 		image := imagestore.Status{Missing: []imagestore.Absence{{Server: "main"}}}
 		image.Name = "shop:1"
 		e.Images.List = []imagestore.Status{image}
 	}},
-	{"the disk of volumes is read-only", "", func(e *evidence.Evidence) {
+	{"the disk of volumes is read-only", "", func(e *observe.Evidence) {
 		disk := volumedir.Inventory{Dir: "/data/storage", ReadOnly: true, Volumes: []volumedir.Volume{{State: volumedir.Present}}}
-		e.Storage = append(e.Storage, evidence.Storage{Node: "far", Inventory: disk})
+		e.Storage = append(e.Storage, observe.Storage{Node: "far", Inventory: disk})
 	}},
-	{"etcd has reached its quota", "", func(e *evidence.Evidence) { e.Datastore.Alarms = []string{"NOSPACE"} }},
-	{"the members of etcd differ", verdict.ClusterProblem, func(e *evidence.Evidence) { e.Datastore.Alarms = []string{"CORRUPT"} }},
-	{"a kubelet is newer than the server", "", func(e *evidence.Evidence) { e.Cluster.Nodes[0].Status.NodeInfo.KubeletVersion = "v1.38.0+kelp1" }},
-	{"a check of the machine fails", "", func(e *evidence.Evidence) {
-		e.Host = []finding.Finding{finding.NewProblem("cgroups", "the controller memory is missing", "", "enable it, and reboot")}
+	{"etcd has reached its quota", "", func(e *observe.Evidence) { e.Datastore.Alarms = []string{"NOSPACE"} }},
+	{"the members of etcd differ", issue.ClusterProblem, func(e *observe.Evidence) { e.Datastore.Alarms = []string{"CORRUPT"} }},
+	{"a kubelet is newer than the server", "", func(e *observe.Evidence) { e.Cluster.Nodes[0].Status.NodeInfo.KubeletVersion = "v1.38.0+kelp1" }},
+	{"a check of the machine fails", "", func(e *observe.Evidence) {
+		e.Host = []issue.Issue{issue.NewProblem("cgroups", "the controller memory is missing", "", "enable it, and reboot")}
 	}},
 }
 
 // loseVolume adds a PersistentVolume whose directory is missing.
-func loseVolume(e *evidence.Evidence) {
+func loseVolume(e *observe.Evidence) {
 	pv := corev1.PersistentVolume{Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound}}
 	pv.Spec.Local = &corev1.LocalVolumeSource{}
 	pv.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "shop", Name: "db"}
 	volumedir.Place(&pv, "main", "/data/storage/pvc-01234567-89ab-cdef-0123-456789abcdef_shop_db")
 	e.Cluster.Volumes = []corev1.PersistentVolume{pv}
-	e.Storage = append(e.Storage, evidence.Storage{Node: "main", Inventory: volumedir.Inventory{Dir: "/data/storage"}})
+	e.Storage = append(e.Storage, observe.Storage{Node: "main", Inventory: volumedir.Inventory{Dir: "/data/storage"}})
 }
 
 // doctorsObservations change only what the status does not observe.
-var doctorsObservations = []func(*evidence.Evidence){
-	func(e *evidence.Evidence) { e.Unit.Restarts = "9" },
-	func(e *evidence.Evidence) {
-		e.Servers = []evidence.Connection{{Node: "far", Address: "10.0.0.2:6443", Err: "i/o timeout"}}
+var doctorsObservations = []func(*observe.Evidence){
+	func(e *observe.Evidence) { e.Unit.Restarts = "9" },
+	func(e *observe.Evidence) {
+		e.Servers = []observe.Connection{{Node: "far", Address: "10.0.0.2:6443", Err: "i/o timeout"}}
 	},
-	func(e *evidence.Evidence) { e.Datastore.Reads = []time.Duration{3 * time.Second} },
-	func(e *evidence.Evidence) { e.Datastore.Fsync = time.Second },
-	func(e *evidence.Evidence) { e.Datastore.NoLeader = true },
-	func(e *evidence.Evidence) { e.DNS.OutsideErr = "i/o timeout" },
-	func(e *evidence.Evidence) { e.DNS.Silent = []string{"10.0.0.53"} },
+	func(e *observe.Evidence) { e.Datastore.Reads = []time.Duration{3 * time.Second} },
+	func(e *observe.Evidence) { e.Datastore.Fsync = time.Second },
+	func(e *observe.Evidence) { e.Datastore.NoLeader = true },
+	func(e *observe.Evidence) { e.DNS.OutsideErr = "i/o timeout" },
+	func(e *observe.Evidence) { e.DNS.Silent = []string{"10.0.0.53"} },
 }
 
 // addGitea adds an application with one pod at git.example.com.
-func addGitea(e *evidence.Evidence) application {
+func addGitea(e *observe.Evidence) application {
 	a := addApplication(e, "gitea", 1)
 	e.Cluster.Websites[len(e.Cluster.Websites)-1].Hosts = []objects.Host{{Name: "git.example.com"}}
 	a.service().Spec.Ports[0].TargetPort.IntVal = 80
@@ -119,27 +118,27 @@ func (a application) recoverFromCrashes(i int) {
 }
 
 var faultsOfApplications = []example{
-	{"the pod of a site crashes", verdict.SiteDown, func(e *evidence.Evidence) { addGitea(e).crash(0) }},
-	{"the pod of a site runs out of memory", verdict.WorkloadDown, func(e *evidence.Evidence) {
+	{"the pod of a site crashes", issue.SiteDown, func(e *observe.Evidence) { addGitea(e).crash(0) }},
+	{"the pod of a site runs out of memory", issue.WorkloadDown, func(e *observe.Evidence) {
 		a := addGitea(e)
 		a.crash(0)
 		a.pod(0).Status.ContainerStatuses[0].LastTerminationState.Terminated.Reason = "OOMKilled"
 	}},
-	{"the image of a site does not exist", verdict.WorkloadDown, func(e *evidence.Evidence) {
+	{"the image of a site does not exist", issue.WorkloadDown, func(e *observe.Evidence) {
 		addGitea(e).stop(0, waitingPod("", "ErrImagePull", "not found").Status)
 	}},
-	{"the pod of a site lacks a key of a Secret", verdict.WorkloadDown, func(e *evidence.Evidence) {
+	{"the pod of a site lacks a key of a Secret", issue.WorkloadDown, func(e *observe.Evidence) {
 		a := addGitea(e)
 		a.stop(0, waitingPod("", "CreateContainerConfigError", "couldn't find key pasword in Secret shop/db").Status)
 		key := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}, Key: "pasword"}
 		a.pod(0).Spec.Containers[0].Env = []corev1.EnvVar{{ValueFrom: &corev1.EnvVarSource{SecretKeyRef: key}}}
 		readKeys(e)
 	}},
-	{"a site has the wrong port", verdict.SiteDown, func(e *evidence.Evidence) {
+	{"a site has the wrong port", issue.SiteDown, func(e *observe.Evidence) {
 		to := addGitea(e).endpoints()[0]
 		e.Traffic.Refused[to] = true
 	}},
-	{"one of the two backends of a site with two names crashes", verdict.SiteDown, func(e *evidence.Evidence) {
+	{"one of the two backends of a site with two names crashes", issue.SiteDown, func(e *observe.Evidence) {
 		addGitea(e)
 		api := addApplication(e, "api", 1)
 		api.crash(0)
@@ -148,19 +147,19 @@ var faultsOfApplications = []example{
 		site.Backends = append(site.Backends, e.Cluster.Websites[1].Backends...)
 		api.removeSite()
 	}},
-	{"a site answers with 500", verdict.SiteDown, func(e *evidence.Evidence) { addGitea(e).answer(allFail) }},
-	{"a site has recovered from crashes", "", func(e *evidence.Evidence) { addGitea(e).recoverFromCrashes(0) }},
-	{"a rollout is stuck", verdict.RolloutStuck, func(e *evidence.Evidence) {
+	{"a site answers with 500", issue.SiteDown, func(e *observe.Evidence) { addGitea(e).answer(allFail) }},
+	{"a site has recovered from crashes", "", func(e *observe.Evidence) { addGitea(e).recoverFromCrashes(0) }},
+	{"a rollout is stuck", issue.RolloutStuck, func(e *observe.Evidence) {
 		a := addApplication(e, "web", 2)
 		a.rollOut()
 		a.crash(0)
 	}},
-	{"a broker listens on localhost", verdict.ServiceDown, func(e *evidence.Evidence) { addBroker(e).removeSite() }},
-	{"claims ask for a missing class", verdict.WorkloadDown, func(e *evidence.Evidence) {
+	{"a broker listens on localhost", issue.ServiceDown, func(e *observe.Evidence) { addBroker(e).removeSite() }},
+	{"claims ask for a missing class", issue.WorkloadDown, func(e *observe.Evidence) {
 		addPendingApp(e, "db", "db")
 		addPendingApp(e, "files", "files")
 	}},
-	{"a Job has failed", verdict.JobFailed, func(e *evidence.Evidence) {
+	{"a Job has failed", issue.JobFailed, func(e *observe.Evidence) {
 		addJob(e, "dump", time.Minute, "Failed", "")
 		e.Cluster.Jobs[0].Status.Conditions[0].Reason = "BackoffLimitExceeded"
 		e.Cluster.Jobs[0].Status.Conditions[0].Message = "Job has reached the specified backoff limit"
@@ -191,7 +190,7 @@ func TestStatusIsNeverWellWhileDoctorFindsProblem(t *testing.T) {
 		if concerns == "" {
 			well++
 		}
-		if concerns == "" && report.Count(finding.Problem) > 0 {
+		if concerns == "" && report.Count(issue.Problem) > 0 {
 			t.Fatalf("seed %d: the status has no concerns, but the doctor says:\n%s", seed, printed(t, report))
 		}
 		found := judge.Check(e)
@@ -201,7 +200,7 @@ func TestStatusIsNeverWellWhileDoctorFindsProblem(t *testing.T) {
 			}
 		}
 		for _, f := range run(e, slices.Concat(machineAdvice, clusterAdvice)) {
-			if f.Level == finding.Problem {
+			if f.Level == issue.Problem {
 				t.Fatalf("seed %d: only the doctor finds the problem %q", seed, f.Text)
 			}
 		}
@@ -213,8 +212,8 @@ func TestStatusIsNeverWellWhileDoctorFindsProblem(t *testing.T) {
 
 func TestProblemThatJudgeLacksIsOnlyAWarning(t *testing.T) {
 	t.Parallel()
-	got := confirmed(healthy(), []finding.Finding{finding.NewProblem(finding.SubjectNetwork, "a check of the doctor fails", "")})
-	if got[0].Level != finding.Warning {
+	got := confirmed(healthy(), []issue.Issue{issue.NewProblem(issue.SubjectNetwork, "a check of the doctor fails", "")})
+	if got[0].Level != issue.Warning {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -222,11 +221,11 @@ func TestProblemThatJudgeLacksIsOnlyAWarning(t *testing.T) {
 func TestFailedCheckOfHostIsAWarningOfItsMachine(t *testing.T) {
 	t.Parallel()
 	e := healthy()
-	stale := health.Problem{Code: verdict.MachineProblem, Object: "other software", Severity: health.Warning}
-	e.Machines.List = []evidence.Machine{{Name: "main", Server: true, Report: evidence.Report{Problems: []health.Problem{stale}}}}
+	stale := health.Problem{Code: issue.MachineProblem, Object: "other software", Severity: health.Warning}
+	e.Machines.List = []observe.Machine{{Name: "main", Server: true, Report: observe.Report{Problems: []health.Problem{stale}}}}
 	checkSurveyed(t, judge.Survey(e).Reported["main"], "machine-problem other software warning")
 
-	e.Host = []finding.Finding{finding.NewProblem("cgroups", "the controller memory is missing", "")}
+	e.Host = []issue.Issue{issue.NewProblem("cgroups", "the controller memory is missing", "")}
 	checkSurveyed(t, judge.Survey(e).Reported["main"], "machine-problem cgroups warning")
 	if got := Diagnose(e).Summary(); got != "1 problem" {
 		t.Errorf("the doctor finds %s", got)
@@ -242,7 +241,7 @@ func TestProblemsOfClusterAlertAsWarnings(t *testing.T) {
 	for _, c := range faultsOfCluster {
 		e := healthy()
 		c.change(&e)
-		if Diagnose(e).Count(finding.Problem) == 0 || judge.All(e).Concerns() == "" {
+		if Diagnose(e).Count(issue.Problem) == 0 || judge.All(e).Concerns() == "" {
 			t.Errorf("%s: the doctor or the status misses it", c.name)
 		}
 		e.Status = nil // as for the alerts
@@ -259,7 +258,7 @@ func TestEffectsOfLostNodeGetNoAlertOfTheirOwn(t *testing.T) {
 	e := healthy()
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("far"))
 	e.Cluster.Nodes[1].Status.Conditions[0].Status = corev1.ConditionUnknown
-	e.Connections = []evidence.Connection{{Node: "far", Address: "10.0.0.2:10250", Err: "i/o timeout"}}
+	e.Connections = []observe.Connection{{Node: "far", Address: "10.0.0.2:10250", Err: "i/o timeout"}}
 	checkSurveyed(t, judge.Survey(e).Problems, "node-lost far error")
 }
 
@@ -268,9 +267,9 @@ func TestRecoveredWorkloadIsNeitherDownNorTrusted(t *testing.T) {
 	e := healthy()
 	addGitea(&e).recoverFromCrashes(0)
 	checkSurveyed(t, judge.Survey(e).Problems)
-	list := judge.All(e).Of(verdict.Workload)
-	v := list[slices.IndexFunc(list, func(v verdict.Verdict) bool { return v.Name == "gitea" })]
-	if v.State != verdict.Degraded { // the gate of upgrades relies on each workload that is ready
+	list := judge.All(e).Of(issue.Workload)
+	v := list[slices.IndexFunc(list, func(v issue.Verdict) bool { return v.Name == "gitea" })]
+	if v.State != issue.Degraded { // the gate of upgrades relies on each workload that is ready
 		t.Errorf("the workload is %s", v.State)
 	}
 }
@@ -282,7 +281,7 @@ func TestStuckRolloutNeedsAttentionOnce(t *testing.T) {
 	a.rollOut()
 	a.crash(0)
 	isRepeated := func() bool {
-		return slices.ContainsFunc(judge.All(e), func(v verdict.Verdict) bool { return v.Kind == verdict.KindApplications && v.Redundant })
+		return slices.ContainsFunc(judge.All(e), func(v issue.Verdict) bool { return v.Kind == issue.KindApplications && v.Redundant })
 	}
 	if !isRepeated() || judge.All(e).Concerns() != "needs attention: 1 problem in applications" {
 		t.Errorf("got %+v", judge.All(e))
@@ -309,7 +308,7 @@ func TestMessagesForCommonFaults(t *testing.T) {
 			fmt.Fprintf(&text, "alert:  %s %s %s: %s\n", p.Severity, p.Code, p.Object, p.Cause)
 		}
 		r := Diagnose(e)
-		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Level == finding.Good })
+		r.Findings = slices.DeleteFunc(r.Findings, func(f issue.Issue) bool { return f.Level == issue.Good })
 		table, _, _ := strings.Cut(printed(t, r), noon.Format(time.RFC3339))
 		text.WriteString("\n" + table)
 	}

@@ -6,9 +6,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
@@ -19,7 +19,7 @@ const (
 
 // withCustomSlice returns a cluster with a site whose Service has the port http and no selector. The Service
 // has an EndpointSlice with these fields, unless they are empty.
-func withCustomSlice(t *testing.T, fields string) evidence.Evidence {
+func withCustomSlice(t *testing.T, fields string) observe.Evidence {
 	t.Helper()
 	e := healthy()
 	backend := addSite(&e)
@@ -60,19 +60,19 @@ func TestFaultsOfCustomSlicesAreNamedWithoutRequest(t *testing.T) {
 
 func TestServiceWithCustomSlicesIsNotBlamedWithoutEvidence(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*evidence.Evidence){
-		"one port works": func(e *evidence.Evidence) {
+	for name, change := range map[string]func(*observe.Evidence){
+		"one port works": func(e *observe.Evidence) {
 			e.Cluster.Services[0].Spec.Ports = []corev1.ServicePort{{Name: "unused"}, {Name: "http"}}
 			e.Cluster.CustomSlices = withCustomSlice(t, workingSlice).Cluster.CustomSlices
 		},
-		"a selector beside the slice": func(e *evidence.Evidence) {
+		"a selector beside the slice": func(e *observe.Evidence) {
 			e.Cluster.Services[0].Spec.Type = corev1.ServiceTypeNodePort
 			e.Cluster.Services[0].Spec.Selector = map[string]string{"app": "nas"}
 			e.Cluster.CustomSlices = withCustomSlice(t, workingSlice).Cluster.CustomSlices
 		},
-		"unread slices":    func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"routes": "timeout"} },
-		"headless":         func(e *evidence.Evidence) { e.Cluster.Services[0].Spec.ClusterIP = corev1.ClusterIPNone },
-		"an external name": func(e *evidence.Evidence) { e.Cluster.Services[0].Spec.Type = corev1.ServiceTypeExternalName },
+		"unread slices":    func(e *observe.Evidence) { e.Cluster.Errs = map[string]string{"routes": "timeout"} },
+		"headless":         func(e *observe.Evidence) { e.Cluster.Services[0].Spec.ClusterIP = corev1.ClusterIPNone },
+		"an external name": func(e *observe.Evidence) { e.Cluster.Services[0].Spec.Type = corev1.ServiceTypeExternalName },
 	} {
 		e := withCustomSlice(t, "")
 		e.Cluster.Websites = nil

@@ -4,11 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -22,43 +21,43 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 	const snapshots = "snapshot-overdue snapshot-schedule warning"
 	old := snapshotObject("old", "Good", noon.AddDate(0, 0, -1))
 	old.Status.Uploaded = "s3://b/old"
-	withoutSnapshots := func(e *evidence.Evidence) {
+	withoutSnapshots := func(e *observe.Evidence) {
 		e.Cluster.Snapshots = nil
 		e.Status.Started = noon.AddDate(0, 0, -2)
 	}
-	certificate := func(daysLeft int) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	certificate := func(daysLeft int) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			c := objects.Certificate{NotBefore: noon.AddDate(0, 0, daysLeft-90), NotAfter: noon.AddDate(0, 0, daysLeft)}
 			c.Host = "shop.test"
 			e.Cluster.Certificates = []objects.Certificate{c}
 		}
 	}
 	for name, c := range map[string]struct {
-		change func(*evidence.Evidence)
+		change func(*observe.Evidence)
 		want   []string
 	}{
-		"recent snapshot":           {func(*evidence.Evidence) {}, nil},
-		"old snapshot":              {func(e *evidence.Evidence) { e.Cluster.Snapshots[0] = old }, []string{snapshots}},
-		"incomplete snapshot":       {func(e *evidence.Evidence) { e.Cluster.Snapshots[0].Status.Incomplete = true }, []string{snapshots}},
-		"snapshot of a wrong clock": {func(e *evidence.Evidence) { e.Cluster.Snapshots[0].Spec.Created = noon.AddDate(1, 0, 0) }, []string{snapshots}},
-		"no upload":                 {func(e *evidence.Evidence) { e.Config.S3.Bucket = "b" }, []string{snapshots}},
-		"no schedule": {func(e *evidence.Evidence) {
+		"recent snapshot":           {func(*observe.Evidence) {}, nil},
+		"old snapshot":              {func(e *observe.Evidence) { e.Cluster.Snapshots[0] = old }, []string{snapshots}},
+		"incomplete snapshot":       {func(e *observe.Evidence) { e.Cluster.Snapshots[0].Status.Incomplete = true }, []string{snapshots}},
+		"snapshot of a wrong clock": {func(e *observe.Evidence) { e.Cluster.Snapshots[0].Spec.Created = noon.AddDate(1, 0, 0) }, []string{snapshots}},
+		"no upload":                 {func(e *observe.Evidence) { e.Config.S3.Bucket = "b" }, []string{snapshots}},
+		"no schedule": {func(e *observe.Evidence) {
 			e.Cluster.Snapshots[0] = old
 			e.Config.Snapshots.Disable = true
 		}, nil},
-		"just switched on": {func(e *evidence.Evidence) {
+		"just switched on": {func(e *observe.Evidence) {
 			e.Cluster.Snapshots[0] = old
 			e.Status.Started = noon.Add(-time.Minute)
 		}, nil},
-		"missing disk, which has its own alert": {func(e *evidence.Evidence) {
+		"missing disk, which has its own alert": {func(e *observe.Evidence) {
 			withoutSnapshots(e)
 			e.Status.Problems = []health.Problem{health.Problem{Code: health.SnapshotLost}.Complete(names.Snapshots, noon)}
 		}, nil},
 		"no snapshot": {withoutSnapshots, []string{snapshots}},
-		"old backup": {func(e *evidence.Evidence) {
+		"old backup": {func(e *observe.Evidence) {
 			e.Volumes.List = []volumelist.Status{{Claim: "shop/data", Unprotected: "its last backup is old"}}
 		}, []string{"volume-backup-failed shop/data warning"}},
-		"standby that nobody judges": {func(e *evidence.Evidence) {
+		"standby that nobody judges": {func(e *observe.Evidence) {
 			e.Volumes.List = []volumelist.Status{{Claim: "shop/data", Standby: &volumelist.StandbyStatus{}}}
 			e.Volumes.StandbysJudged = map[string]time.Time{"shop/data": noon.Add(-time.Hour)}
 		}, []string{"check-failed shop/data warning"}},
@@ -77,16 +76,16 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 
 func TestDoctorSaysThatBackupsShareTheFateOfTheData(t *testing.T) {
 	t.Parallel()
-	for risk, level := range map[store.Risk]finding.Level{store.SameDisk: finding.Note, store.InMemory: finding.Warning} {
+	for risk, level := range map[store.Risk]issue.Level{store.SameDisk: issue.Note, store.InMemory: issue.Warning} {
 		e := healthy()
-		e.Machines.List = []evidence.Machine{{Name: "b", Server: true, Report: evidence.Report{BackupRisk: risk}}}
+		e.Machines.List = []observe.Machine{{Name: "b", Server: true, Report: observe.Report{BackupRisk: risk}}}
 		if text := printed(t, Diagnose(e)); inOrder(text, []string{store.SameDisk.Describe()}) {
 			t.Errorf("%s: two servers take turns, and the doctor says\n%s", risk, text)
 		}
 		e.Config.Snapshots.Dir = "/srv/backups"
 		r := Diagnose(e)
 		text := printed(t, r)
-		if !inOrder(text, []string{string(level), "the backups on b are " + risk.Describe()}) || (r.Concerns != "") != (level == finding.Warning) {
+		if !inOrder(text, []string{string(level), "the backups on b are " + risk.Describe()}) || (r.Concerns != "") != (level == issue.Warning) {
 			t.Errorf("%s: got\n%s", risk, text)
 		}
 	}
@@ -94,10 +93,10 @@ func TestDoctorSaysThatBackupsShareTheFateOfTheData(t *testing.T) {
 
 func TestServerWithoutTheBackupDirectoryOfOtherServersIsAWarning(t *testing.T) {
 	t.Parallel()
-	joined := evidence.Machine{Name: "b", Server: true, Report: evidence.Report{BackupRisk: store.SameDisk}}
+	joined := observe.Machine{Name: "b", Server: true, Report: observe.Report{BackupRisk: store.SameDisk}}
 	for _, hasDir := range []bool{true, false} { // an older release or a failed check of the disk also reports no risk
 		e := healthy()
-		e.Machines.List = []evidence.Machine{{Name: "a", Server: true, Report: evidence.Report{HasBackupDir: hasDir}}, joined}
+		e.Machines.List = []observe.Machine{{Name: "a", Server: true, Report: observe.Report{HasBackupDir: hasDir}}, joined}
 		text := printed(t, Diagnose(e))
 		if inOrder(text, []string{"warning", "the backups on b", "kelp snapshot setup DIRECTORY"}) != hasDir {
 			t.Errorf("with HasBackupDir %t on the other server: got\n%s", hasDir, text)
@@ -109,7 +108,7 @@ func TestHangingBackupDiskIsOneProblemWithItsMissedSnapshots(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	e.Config.Snapshots.Dir = "/mnt/nas"
-	e.Disks = []health.Problem{{Code: verdict.CheckFailed, Object: "/mnt/nas"}}
+	e.Disks = []health.Problem{{Code: issue.CheckFailed, Object: "/mnt/nas"}}
 	e.Status.Components = append(e.Status.Components, supervisor.Status{Name: names.SnapshotSchedule, State: supervisor.Degraded})
 	e.Status.Problems = []health.Problem{
 		health.Problem{Code: health.SnapshotFailed}.Complete(names.SnapshotSchedule, noon),

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/net/html"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -38,7 +38,7 @@ func (r Report) addPages(ctx context.Context) {
 
 // readPage returns the first words of a home page, or "" unless it has the status that visitors get. It
 // uses no proxy, and follows no redirect.
-func readPage(ctx context.Context, from finding.PageSource) string {
+func readPage(ctx context.Context, from issue.PageSource) string {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+from.Address.String()+"/", nil)
 	if err != nil {
 		return ""

@@ -7,9 +7,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/network"
+	"github.com/kelp-project/kelp/pkg/admin/checks/network"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/node/paths"
 )
@@ -17,11 +17,11 @@ import (
 func TestBlockedPathIsTheCauseOfDNSProblems(t *testing.T) {
 	t.Parallel()
 	e := healthy()
-	e.DNS = evidence.DNS{Server: "10.43.0.10", Err: "timeout"}
-	e.Host = []finding.Finding{finding.NewWarning(finding.SubjectFirewall, "the firewall drops packets", "")}
+	e.DNS = observe.DNS{Server: "10.43.0.10", Err: "timeout"}
+	e.Host = []issue.Issue{issue.NewWarning(issue.SubjectFirewall, "the firewall drops packets", "")}
 	e.Paths = &paths.Report{Confirmed: true, Problem: &health.Problem{Code: health.PathBlocked, Severity: health.Error, Remedy: "ufw allow"}}
 	r := Diagnose(e)
-	if f := r.Findings[0]; r.Count(finding.Problem) != 1 || f.Code != health.PathBlocked || len(f.Effects) != 2 || f.Next[0] != "ufw allow" {
+	if f := r.Findings[0]; r.Count(issue.Problem) != 1 || f.Code != health.PathBlocked || len(f.Effects) != 2 || f.Next[0] != "ufw allow" {
 		t.Errorf("got %+v", r.Findings)
 	}
 }
@@ -33,12 +33,12 @@ func TestSourceRangesCloseTheNodePortUnlessAnotherBalancerServesIt(t *testing.T)
 	s.Spec.Type = corev1.ServiceTypeLoadBalancer
 	want := []string{"5432/tcp: Service shop/db", "30432/tcp: node port of Service shop/db"}
 	for i, c := range []struct{ ranges, disabled []string }{{}, {[]string{"10.0.0.0/8"}, []string{"servicelb"}}, {ranges: []string{"10.0.0.0/8"}}} {
-		var e evidence.Evidence
+		var e observe.Evidence
 		s.Spec.LoadBalancerSourceRanges, e.Config.Components.Disable = c.ranges, c.disabled
-		e.OpenPorts = evidence.ServicePorts(e.Config, []corev1.Service{s}, netip.MustParseAddr("192.0.2.1"))
+		e.OpenPorts = observe.ServicePorts(e.Config, []corev1.Service{s}, netip.MustParseAddr("192.0.2.1"))
 		var got []string
 		for _, f := range network.CheckOpenPorts(e) {
-			if f.Level == finding.Warning {
+			if f.Level == issue.Warning {
 				got = f.Details
 			}
 		}

@@ -10,10 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -26,7 +26,7 @@ func decoded[T any](t *testing.T, text string) (o T) {
 }
 
 // addService adds a Service without a site.
-func addService(e *evidence.Evidence) *corev1.Service {
+func addService(e *observe.Evidence) *corev1.Service {
 	addSite(e)
 	s := &e.Cluster.Services[0]
 	e.Cluster.Websites, s.Spec.Ports[0].Protocol, s.Spec.Ports[0].Port = nil, corev1.ProtocolTCP, 80
@@ -54,11 +54,11 @@ func TestStallsAreReportedAfterADelay(t *testing.T) {
 			c.Pods[0].Status.InitContainerStatuses[0].State.Running.StartedAt = since
 		},
 	} {
-		fault{func(e *evidence.Evidence) { addService(e); stall(&e.Cluster, metav1.NewTime(e.Now.Add(-time.Hour))) }, finding.Warning, []string{want}}.check(t, want)
+		fault{func(e *observe.Evidence) { addService(e); stall(&e.Cluster, metav1.NewTime(e.Now.Add(-time.Hour))) }, issue.Warning, []string{want}}.check(t, want)
 		e := healthy()
 		addService(&e)
 		stall(&e.Cluster, metav1.NewTime(e.Now))
-		if r := Diagnose(e); r.Count(finding.Warning)+r.Count(finding.Problem) > 0 {
+		if r := Diagnose(e); r.Count(issue.Warning)+r.Count(issue.Problem) > 0 {
 			t.Errorf("%s is reported at once: %+v", want, r.Findings)
 		}
 	}
@@ -70,7 +70,7 @@ func TestServiceHidesListenersOnItsAddress(t *testing.T) {
 	addService(&e).Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}, {IP: "192.0.2.2"}}
 	e.Cluster.Nodes = decoded[[]corev1.Node](t, "[{metadata: {name: main}, status: {addresses: [{address: 192.0.2.1}]}}, {metadata: {name: other}}]")
 	hidden := func(node, address string) bool {
-		return evidence.HiddenBy(e.Cluster, node, preflight.Listener{Address: netip.MustParseAddrPort(address)}) != nil
+		return observe.HiddenBy(e.Cluster, node, preflight.Listener{Address: netip.MustParseAddrPort(address)}) != nil
 	}
 	for address, want := range map[string]bool{"[::]:80": true, "192.0.2.1:80": true, "127.0.0.1:80": false, "0.0.0.0:81": false} {
 		if hidden("main", address) != want || hidden("other", address) {
@@ -86,7 +86,7 @@ func TestUnwritableDiskOfVolumes(t *testing.T) {
 	t.Parallel()
 	for want, disk := range map[string]volumedir.Inventory{"read-only": {ReadOnly: true}, "is full": {Full: true}, "no space": {Full: true, NoSpace: true}, "no inodes": {Full: true, NoInodes: true}} {
 		disk.Volumes = []volumedir.Volume{{State: volumedir.Present}}
-		fault{func(e *evidence.Evidence) { e.Storage = []evidence.Storage{{Node: "far", Inventory: disk}} }, finding.Problem, []string{"cannot write", want, "on far: "}}.check(t, want)
+		fault{func(e *observe.Evidence) { e.Storage = []observe.Storage{{Node: "far", Inventory: disk}} }, issue.Problem, []string{"cannot write", want, "on far: "}}.check(t, want)
 	}
 }
 
@@ -94,8 +94,8 @@ func TestMachineWithAFaultIsNotGood(t *testing.T) {
 	t.Parallel()
 	for _, node := range []string{"main", "far"} {
 		e := healthy()
-		e.Storage = []evidence.Storage{{Node: node, Inventory: volumedir.Inventory{ReadOnly: true, Volumes: []volumedir.Volume{{}}}}}
-		if left := withoutContradicted(e, []finding.Finding{finding.NewGood(finding.SubjectMachine, "passed")}); (len(left) == 0) != (node == "main") {
+		e.Storage = []observe.Storage{{Node: node, Inventory: volumedir.Inventory{ReadOnly: true, Volumes: []volumedir.Volume{{}}}}}
+		if left := withoutContradicted(e, []issue.Issue{issue.NewGood(issue.SubjectMachine, "passed")}); (len(left) == 0) != (node == "main") {
 			t.Errorf("with a read-only disk on %s: %+v", node, left)
 		}
 	}

@@ -10,17 +10,16 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/references"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // readKeys adds the Secret db with the key password. All other Secrets and ConfigMaps do not exist.
-func readKeys(e *evidence.Evidence) {
+func readKeys(e *observe.Evidence) {
 	e.Cluster.Keys = map[objects.Name]objects.Keys{}
 	for _, name := range references.Keyed(&e.Cluster) {
 		e.Cluster.Keys[name] = objects.Keys{}
@@ -29,10 +28,10 @@ func readKeys(e *evidence.Evidence) {
 }
 
 // onlyFinding returns the finding that is not good, as its level and its line.
-func onlyFinding(t *testing.T, e evidence.Evidence) (found string) {
+func onlyFinding(t *testing.T, e observe.Evidence) (found string) {
 	t.Helper()
 	for _, f := range withEffects(Diagnose(e)) {
-		if f.Level == finding.Good {
+		if f.Level == issue.Good {
 			continue
 		}
 		if found != "" {
@@ -108,7 +107,7 @@ func TestMissingSecretDoesNotHideAnotherCause(t *testing.T) {
 }
 
 // addPendingApp adds a pod that waits for a claim, and a claim with the name of the pod in a missing class.
-func addPendingApp(e *evidence.Evidence, name, claim string) {
+func addPendingApp(e *observe.Evidence, name, claim string) {
 	p := pendingPod(name, "0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims.")
 	p.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}}}}
 	c := corev1.PersistentVolumeClaim{ObjectMeta: p.ObjectMeta, Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: new("replicated")}}
@@ -156,8 +155,8 @@ func TestAlertsWithOneCauseHaveOneRoot(t *testing.T) {
 	addApplication(&e, "web", 1).crash(0)
 	addApplication(&e, "api", 1).crash(0)
 	roots := judge.Survey(e).Roots
-	workload := func(id string) string { return roots[verdict.ProblemID{Code: verdict.WorkloadDown, Object: id}] }
-	site := func(id string) string { return roots[verdict.ProblemID{Code: verdict.SiteDown, Object: id}] }
+	workload := func(id string) string { return roots[issue.ProblemID{Code: issue.WorkloadDown, Object: id}] }
+	site := func(id string) string { return roots[issue.ProblemID{Code: issue.SiteDown, Object: id}] }
 	if workload("Pod/shop/one") == "" || workload("Pod/shop/one") != workload("Pod/shop/two") {
 		t.Errorf("the missing class has several roots: %q", roots)
 	}

@@ -12,15 +12,15 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/controlplane/denials"
 	"github.com/kelp-project/kelp/pkg/node/networkpolicy/rejections"
 )
 
 // refusing is a cluster with the pods web-0 (10.42.0.10), db-0 (10.42.0.11) and CoreDNS (10.42.0.12).
 type refusing struct {
-	*evidence.Evidence
+	*observe.Evidence
 	t       *testing.T
 	web, db application
 }
@@ -102,41 +102,41 @@ func TestRefusalsAreNotesOrCauses(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change func(refusing)
-		level  finding.Level // empty if nothing is reported
+		level  issue.Level // empty if nothing is reported
 		want   string
 	}{
-		"a working client":                  {func(x refusing) { x.closeDatabase() }, finding.Note, toDatabase + " (at least 9 attempts): no ingress rule"},
+		"a working client":                  {func(x refusing) { x.closeDatabase() }, issue.Note, toDatabase + " (at least 9 attempts): no ingress rule"},
 		"a single attempt":                  {func(x refusing) { x.closeDatabase().Count = 1 }, "", ""},
-		"a crashing client":                 {func(x refusing) { x.closeDatabase().Count = 1; x.nameDatabase(); x.web.crash(0) }, finding.Problem, toDatabase},
-		"a client that does not name it":    {func(x refusing) { x.closeDatabase().Count = 1; x.web.crash(0) }, finding.Note, toDatabase},
-		"a crash beside a blocked download": {func(x refusing) { egress("", "192.0.2.1:443")(x); x.nameDatabase(); x.web.crash(0) }, finding.Note, "of 192.0.2.1"},
-		"a crash without DNS":               {func(x refusing) { egress("", "10.42.0.12:53")(x); x.nameDatabase(); x.web.crash(0) }, finding.Problem, "the cluster DNS"},
-		"a crashing target":                 {func(x refusing) { x.closeDatabase(); x.db.crash(0) }, finding.Note, toDatabase},
-		"a target that is not ready":        {func(x refusing) { x.closeDatabase(); waitForPeers(x.db) }, finding.Note, toDatabase},
-		"a client of another namespace":     {func(x refusing) { x.closeDatabase().Client = netip.MustParseAddr("10.42.0.12"); waitForPeers(x.db) }, finding.Note, "from ReplicaSet kube-system/coredns"},
+		"a crashing client":                 {func(x refusing) { x.closeDatabase().Count = 1; x.nameDatabase(); x.web.crash(0) }, issue.Problem, toDatabase},
+		"a client that does not name it":    {func(x refusing) { x.closeDatabase().Count = 1; x.web.crash(0) }, issue.Note, toDatabase},
+		"a crash beside a blocked download": {func(x refusing) { egress("", "192.0.2.1:443")(x); x.nameDatabase(); x.web.crash(0) }, issue.Note, "of 192.0.2.1"},
+		"a crash without DNS":               {func(x refusing) { egress("", "10.42.0.12:53")(x); x.nameDatabase(); x.web.crash(0) }, issue.Problem, "the cluster DNS"},
+		"a crashing target":                 {func(x refusing) { x.closeDatabase(); x.db.crash(0) }, issue.Note, toDatabase},
+		"a target that is not ready":        {func(x refusing) { x.closeDatabase(); waitForPeers(x.db) }, issue.Note, toDatabase},
+		"a client of another namespace":     {func(x refusing) { x.closeDatabase().Client = netip.MustParseAddr("10.42.0.12"); waitForPeers(x.db) }, issue.Note, "from ReplicaSet kube-system/coredns"},
 		"a reused address":                  {func(x refusing) { x.closeDatabase(); x.web.pod(0).CreationTimestamp = ago(time.Second) }, "", ""},
 		"a pod of another node":             {func(x refusing) { x.closeDatabase(); x.db.pod(0).Spec.NodeName = "other" }, "", ""},
-		"the port of the Service":           {ingress("{ports: [{port: 80}]}", "10.42.0.10"), finding.Note, "allows the port 80 of Service db, but policies need the port of the pod, which is 5432"},
-		"another port":                      {ingress("{ports: [{port: 81}]}", "10.42.0.10"), finding.Note, "allow only other ports"},
+		"the port of the Service":           {ingress("{ports: [{port: 80}]}", "10.42.0.10"), issue.Note, "allows the port 80 of Service db, but policies need the port of the pod, which is 5432"},
+		"another port":                      {ingress("{ports: [{port: 81}]}", "10.42.0.10"), issue.Note, "allow only other ports"},
 		"a corrected policy":                {ingress("{ports: [{port: 5432}]}", "10.42.0.10"), "", ""},
 		"a check by a node":                 {ingress("", "10.0.0.9"), "", ""},
-		"a client outside":                  {ingress("{from: [{ipBlock: {cidr: 198.51.100.0/24}}]}", "192.0.2.1"), finding.Note, "from 192.0.2.1"},
+		"a client outside":                  {ingress("{from: [{ipBlock: {cidr: 198.51.100.0/24}}]}", "192.0.2.1"), issue.Note, "from 192.0.2.1"},
 		"an admitted client outside":        {ingress("{from: [{ipBlock: {cidr: 192.0.2.0/24}}]}", "192.0.2.1"), "", ""},
-		"DNS only over TCP":                 {egress("{ports: [{port: 53}]}", "10.42.0.12:53"), finding.Note, "add this rule to spec.egress"},
-		"DNS by its Service":                {egress("{to: [{ipBlock: {cidr: 10.43.0.10/32}}]}", "10.42.0.12:53"), finding.Note, "to the cluster DNS on port 53/udp"},
+		"DNS only over TCP":                 {egress("{ports: [{port: 53}]}", "10.42.0.12:53"), issue.Note, "add this rule to spec.egress"},
+		"DNS by its Service":                {egress("{to: [{ipBlock: {cidr: 10.43.0.10/32}}]}", "10.42.0.12:53"), issue.Note, "to the cluster DNS on port 53/udp"},
 		"DNS is allowed":                    {egress("{to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}]}", "10.42.0.12:53"), "", ""},
-		"a target outside":                  {egress("{to: [{namespaceSelector: {}}]}, {ports: [{port: https}]}", "192.0.2.1:443"), finding.Note, "port 443/tcp of 192.0.2.1"},
+		"a target outside":                  {egress("{to: [{namespaceSelector: {}}]}, {ports: [{port: https}]}", "192.0.2.1:443"), issue.Note, "port 443/tcp of 192.0.2.1"},
 		"a Service without endpoints":       {egress("", "10.43.0.77:5432"), "", ""},
-		"a node with an error":              {func(x refusing) { x.Refusals.Errs = map[string]string{"main": "nft failed"} }, finding.Unknown, "nft failed"},
+		"a node with an error":              {func(x refusing) { x.Refusals.Errs = map[string]string{"main": "nft failed"} }, issue.Unknown, "nft failed"},
 
-		"a denied account":         {func(x refusing) { x.deny() }, finding.Note, denied},
+		"a denied account":         {func(x refusing) { x.deny() }, issue.Note, denied},
 		"a single denial":          {func(x refusing) { x.deny().Count = 1 }, "", ""},
-		"a denied pod crashes":     {func(x refusing) { x.deny(); x.web.crash(0) }, finding.Note, denied},
-		"another pod crashes":      {func(x refusing) { x.deny(); x.db.crash(0) }, finding.Note, denied},
+		"a denied pod crashes":     {func(x refusing) { x.deny(); x.web.crash(0) }, issue.Note, denied},
+		"another pod crashes":      {func(x refusing) { x.deny(); x.db.crash(0) }, issue.Note, denied},
 		"a deleted pod":            {func(x refusing) { x.deny().PodUID = "gone" }, "", ""},
 		"a pod of another tenant":  {func(x refusing) { x.deny().AccountNamespace = "kube-system" }, "", ""},
-		"a token without a pod":    {func(x refusing) { x.deny().PodUID = "" }, finding.Note, "shop/default is not allowed"},
-		"a sentence as a resource": {func(x refusing) { x.deny().Resource = "a. Run b" }, finding.Note, "list 'a. Run b' at"},
+		"a token without a pod":    {func(x refusing) { x.deny().PodUID = "" }, issue.Note, "shop/default is not allowed"},
+		"a sentence as a resource": {func(x refusing) { x.deny().Resource = "a. Run b" }, issue.Note, "list 'a. Run b' at"},
 	} {
 		x := newRefusing(t)
 		c.change(x)

@@ -7,16 +7,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Report contains the findings, causes before their effects.
 type Report struct {
-	Node     string            `json:"node"`
-	Time     time.Time         `json:"time"`
-	Findings []finding.Finding `json:"answers"`
+	Node     string        `json:"node"`
+	Time     time.Time     `json:"time"`
+	Findings []issue.Issue `json:"answers"`
 	// Concerns is what the verdicts say in the last line of the status, or "" if all is well.
 	Concerns string `json:"concerns,omitempty"`
 	// Partial is set if the user may see only a part of the cluster. Node is then the URL of the API.
@@ -24,7 +24,7 @@ type Report struct {
 }
 
 // Count returns the number of findings of a level.
-func (r Report) Count(level finding.Level) int {
+func (r Report) Count(level issue.Level) int {
 	n := 0
 	for _, f := range r.Findings {
 		if f.Level == level {
@@ -37,7 +37,7 @@ func (r Report) Count(level finding.Level) int {
 // Summary returns the number of problems and warnings as text.
 func (r Report) Summary() string {
 	var parts []string
-	for _, level := range []finding.Level{finding.Problem, finding.Warning} {
+	for _, level := range []issue.Level{issue.Problem, issue.Warning} {
 		switch n := r.Count(level); n {
 		case 0:
 		case 1:
@@ -46,7 +46,7 @@ func (r Report) Summary() string {
 			parts = append(parts, fmt.Sprintf("%d %ss", n, level))
 		}
 	}
-	if r.Partial || r.Count(finding.Unknown) > 0 {
+	if r.Partial || r.Count(issue.Unknown) > 0 {
 		parts = append(parts, "not everything could be checked")
 	}
 	if len(parts) == 0 {
@@ -58,7 +58,7 @@ func (r Report) Summary() string {
 // Print writes the report as a table: the problems first, and what is good in one line.
 func (r Report) Print(w io.Writer) error {
 	t := printable.NewTable(w)
-	for _, level := range []finding.Level{finding.Problem, finding.Warning, finding.Unknown, finding.Note} {
+	for _, level := range []issue.Level{issue.Problem, issue.Warning, issue.Unknown, issue.Note} {
 		for _, f := range r.withFewChanges() {
 			if shownLevel(f) == level {
 				printFinding(t, level, f)
@@ -66,7 +66,7 @@ func (r Report) Print(w io.Writer) error {
 		}
 	}
 	if subjects := r.goodSubjects(); len(subjects) > 0 {
-		t.Row(string(finding.Good), strings.Join(subjects, ", "))
+		t.Row(string(issue.Good), strings.Join(subjects, ", "))
 	}
 	t.Row()
 	t.Row(fmt.Sprintf("%s on %s: %s", r.Time.Format(time.RFC3339), r.Node, r.lastLine()))
@@ -74,12 +74,12 @@ func (r Report) Print(w io.Writer) error {
 }
 
 // withFewChanges returns the findings with only the first notes about changes. The last of these counts the others.
-func (r Report) withFewChanges() (list []finding.Finding) {
+func (r Report) withFewChanges() (list []issue.Issue) {
 	const most = 3
 	count := 0
 	last := 0
 	for _, f := range r.Findings {
-		if f.Subject == finding.SubjectChanges {
+		if f.Subject == issue.SubjectChanges {
 			count++
 			if count > most {
 				continue
@@ -99,16 +99,16 @@ func (r Report) lastLine() string {
 	if r.Concerns == "" {
 		return r.Summary()
 	}
-	if r.Count(finding.Problem)+r.Count(finding.Warning) == 0 {
+	if r.Count(issue.Problem)+r.Count(issue.Warning) == 0 {
 		return r.Concerns
 	}
 	return r.Summary() + "; " + r.Concerns
 }
 
 // shownLevel makes a note of the settings of a proxy, which can explain problems.
-func shownLevel(f finding.Finding) finding.Level {
-	if f.Level == finding.Good && f.Subject == preflight.ProxyCheck {
-		return finding.Note
+func shownLevel(f issue.Issue) issue.Level {
+	if f.Level == issue.Good && f.Subject == preflight.ProxyCheck {
+		return issue.Note
 	}
 	return f.Level
 }
@@ -117,21 +117,21 @@ func shownLevel(f finding.Finding) finding.Level {
 func (r Report) goodSubjects() (subjects []string) {
 	doubted := map[string]bool{}
 	for _, f := range r.Findings {
-		for _, each := range append([]finding.Finding{f}, f.Effects...) {
-			if each.NeedsAttention() || each.Level == finding.Unknown {
+		for _, each := range append([]issue.Issue{f}, f.Effects...) {
+			if each.NeedsAttention() || each.Level == issue.Unknown {
 				doubted[each.Subject] = true
 			}
 		}
 	}
 	for _, f := range r.Findings {
-		if shownLevel(f) == finding.Good && !doubted[f.Subject] && !slices.Contains(subjects, f.Subject) {
+		if shownLevel(f) == issue.Good && !doubted[f.Subject] && !slices.Contains(subjects, f.Subject) {
 			subjects = append(subjects, f.Subject)
 		}
 	}
 	return subjects
 }
 
-func printFinding(t printable.Table, level finding.Level, f finding.Finding) {
+func printFinding(t printable.Table, level issue.Level, f issue.Issue) {
 	t.Row(string(level), f.Subject, f.Text)
 	for _, line := range f.Details {
 		t.Row("", "", "- "+line)
@@ -154,7 +154,7 @@ func printFinding(t printable.Table, level finding.Level, f finding.Finding) {
 }
 
 // effects returns the first effects of a finding on one line.
-func effects(f finding.Finding) string {
+func effects(f issue.Issue) string {
 	const most = 3
 	var texts []string
 	for _, effect := range f.Effects[:min(most, len(f.Effects))] {

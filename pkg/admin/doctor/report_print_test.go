@@ -4,14 +4,14 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 func TestPrintReport(t *testing.T) {
 	t.Parallel()
-	r := Report{Node: "main", Time: noon, Findings: []finding.Finding{
-		finding.NewProblem("pods", "pod a/b is pending", "no node\nhas room", "kelp kubectl describe", "add a node"), finding.NewGood("api", "answers"), finding.NewWarning("time", "alone", ""),
-		finding.NewGood("dns", "resolves"), finding.NewGood("time", "runs"),
+	r := Report{Node: "main", Time: noon, Findings: []issue.Issue{
+		issue.NewProblem("pods", "pod a/b is pending", "no node\nhas room", "kelp kubectl describe", "add a node"), issue.NewGood("api", "answers"), issue.NewWarning("time", "alone", ""),
+		issue.NewGood("dns", "resolves"), issue.NewGood("time", "runs"),
 	}}
 	var out bytes.Buffer
 	if err := r.Print(&out); err != nil {

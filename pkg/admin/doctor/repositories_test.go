@@ -11,17 +11,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/references"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
 // checkPrinted fails the test unless the doctor prints the parts in this order. It returns the text in one line.
-func checkPrinted(t *testing.T, e evidence.Evidence, parts ...string) string {
+func checkPrinted(t *testing.T, e observe.Evidence, parts ...string) string {
 	t.Helper()
 	text := strings.Join(strings.Fields(printed(t, Diagnose(e))), " ")
 	if !inOrder(text, parts) {
@@ -31,7 +31,7 @@ func checkPrinted(t *testing.T, e evidence.Evidence, parts ...string) string {
 }
 
 // withClaimThatWaitsForNode returns a cluster with a pod that no node accepts, and whose claim waits for it.
-func withClaimThatWaitsForNode() evidence.Evidence {
+func withClaimThatWaitsForNode() observe.Evidence {
 	e := healthy()
 	e.Cluster.Classes = []storagev1.StorageClass{{
 		ObjectMeta:        metav1.ObjectMeta{Name: "replicated"},
@@ -93,7 +93,7 @@ func TestReservedVolumeThatCannotSatisfyItsClaim(t *testing.T) {
 }
 
 // addFailedManifest adds a manifest with errors, each of which begins with the object.
-func addFailedManifest(e *evidence.Evidence, errors ...string) {
+func addFailedManifest(e *observe.Evidence, errors ...string) {
 	manifest := apis.Addon{ObjectMeta: inShop("apps")}
 	manifest.Spec.File = "apps.yaml"
 	manifest.Status.State = apis.AddonFailed
@@ -195,7 +195,7 @@ func TestIngressRouteWithoutControllerIsFailingSite(t *testing.T) {
 	route := decoded[unstructured.Unstructured](t, "{kind: IngressRoute, metadata: {namespace: shop, name: web}}")
 	e.Cluster.OtherSites = []unstructured.Unstructured{route}
 	list := sites.Judge(e)
-	if len(list) != 1 || list[0].State != verdict.Failing || !strings.Contains(fmt.Sprint(list[0].Verdict().Findings), "Traefik is not installed") {
+	if len(list) != 1 || list[0].State != issue.Failing || !strings.Contains(fmt.Sprint(list[0].Verdict().Findings), "Traefik is not installed") {
 		t.Errorf("got %+v", list)
 	}
 	route.SetCreationTimestamp(ago(time.Second))

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -24,8 +24,8 @@ import (
 func BenchmarkDiagnose(b *testing.B) {
 	for _, sites := range []int{200, 2000} {
 		b.Run(fmt.Sprint(sites, " sites"), func(b *testing.B) {
-			e := evidence.Evidence{Now: time.Now(), Config: config.Default(), Server: true, API: evidence.API{URL: "https://127.0.0.1:6443"}}
-			e.Storage = []evidence.Storage{{Node: "a", Inventory: volumedir.Inventory{Dir: "/storage"}}}
+			e := observe.Evidence{Now: time.Now(), Config: config.Default(), Server: true, API: observe.API{URL: "https://127.0.0.1:6443"}}
+			e.Storage = []observe.Storage{{Node: "a", Inventory: volumedir.Inventory{Dir: "/storage"}}}
 			gateway := runningPod(metav1.ObjectMeta{Namespace: routing.Namespace, Name: "gateway"}, "DaemonSet", "gateway")
 			e.Cluster.Pods = append(e.Cluster.Pods, gateway)
 			for i := range sites {
@@ -86,7 +86,7 @@ func addSiteWithPods(c *objects.Cluster, meta metav1.ObjectMeta) {
 	})
 }
 
-func addBoundClaim(e *evidence.Evidence, meta metav1.ObjectMeta) {
+func addBoundClaim(e *observe.Evidence, meta metav1.ObjectMeta) {
 	name := fmt.Sprintf("pvc-00000000-0000-0000-0000-%012d", len(e.Cluster.Claims))
 	path := "/storage/" + name + "_" + meta.Namespace + "_" + meta.Name
 	e.Cluster.Claims = append(e.Cluster.Claims, corev1.PersistentVolumeClaim{

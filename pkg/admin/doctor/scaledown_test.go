@@ -6,9 +6,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 func TestScaleDownIsNoProblem(t *testing.T) {
@@ -18,9 +18,9 @@ func TestScaleDownIsNoProblem(t *testing.T) {
 		n.Spec = corev1.NodeSpec{Unschedulable: true, Taints: []corev1.Taint{{Key: "ToBeDeletedByClusterAutoscaler"}}}
 		n.Status.Conditions[0].Status, n.Status.Conditions[0].LastTransitionTime = corev1.ConditionUnknown, ago(age)
 		e.Cluster.Nodes = append(e.Cluster.Nodes, n)
-		e.Connections = []evidence.Connection{{Node: "spot", Address: "10.0.0.9:10250", Err: "timeout"}}
+		e.Connections = []observe.Connection{{Node: "spot", Address: "10.0.0.9:10250", Err: "timeout"}}
 		r, alerts := Diagnose(e), judge.Survey(e).Problems
-		if r.Summary() != want || len(alerts) != r.Count(finding.Problem) {
+		if r.Summary() != want || len(alerts) != r.Count(issue.Problem) {
 			t.Errorf("after %s: want %s, got %+v and the alerts %v", age, want, r.Findings, alerts)
 		}
 	}

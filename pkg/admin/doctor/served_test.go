@@ -12,9 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
@@ -25,8 +25,8 @@ func inShop(name string) metav1.ObjectMeta {
 
 func TestIngressesAndServicesWithoutController(t *testing.T) {
 	t.Parallel()
-	ingress := func(class *string, classes ...networkingv1.IngressClass) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	ingress := func(class *string, classes ...networkingv1.IngressClass) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			e.Cluster.Ingresses = []networkingv1.Ingress{{ObjectMeta: inShop("web"), Spec: networkingv1.IngressSpec{IngressClassName: class}}}
 			e.Cluster.IngressClasses = classes
 		}
@@ -34,44 +34,44 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 	kelp := networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "kelp"}, Spec: networkingv1.IngressClassSpec{Controller: routing.ControllerName}}
 	gateway := corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: routing.Namespace, Name: names.Gateway, CreationTimestamp: ago(0)}}
 	nginx := networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "nginx"}, Spec: networkingv1.IngressClassSpec{Controller: "k8s.io/ingress-nginx"}}
-	service := func(change func(*evidence.Evidence, *corev1.Service)) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	service := func(change func(*observe.Evidence, *corev1.Service)) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			s := corev1.Service{ObjectMeta: inShop("web"), Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer}}
 			change(e, &s)
 			e.Cluster.LoadBalancers = []corev1.Service{s}
 		}
 	}
 	for name, f := range map[string]fault{
-		"no controller":              {ingress(nil), finding.Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "creates its class again"}},
-		"disabled gateway":           {func(e *evidence.Evidence) { ingress(nil)(e); e.Config.Components.Disable = []string{"gateway"} }, finding.Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "remove gateway from components.disable", "install an ingress controller"}},
-		"no controller, but a class": {ingress(ptr.To("traefik")), finding.Problem, []string{"services: Ingress shop/web is not served", `IngressClass "traefik" does not exist`, "get ingressclasses"}},
-		"another class":              {ingress(ptr.To("traefik"), nginx), finding.Problem, []string{`IngressClass "traefik" does not exist (available: nginx)`, "kelp kubectl -n shop patch ingress web"}},
-		"no default class":           {ingress(nil, nginx), finding.Problem, []string{"it has no ingressClassName, and no IngressClass is the default (available: nginx)"}},
-		"controller is stopped":      {ingress(ptr.To("nginx"), nginx), finding.Problem, []string{"no running pod looks like the controller k8s.io/ingress-nginx of IngressClass nginx"}},
-		"class of the user":          {ingress(ptr.To("internal"), kelp), finding.Problem, []string{"kelp ingress serve internal --like nginx --from CIDR"}},
-		"class of an old controller": {ingress(ptr.To("nginx"), kelp, nginx), finding.Problem, []string{"no running pod", "kelp ingress serve nginx --like nginx --from CIDR --take-over"}},
-		"gateway is not deployed":    {ingress(ptr.To("kelp"), kelp), finding.Problem, []string{"Ingress shop/web is not served", "the gateway of kelp is not deployed"}},
-		"gateway has no address": {func(e *evidence.Evidence) {
+		"no controller":              {ingress(nil), issue.Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "creates its class again"}},
+		"disabled gateway":           {func(e *observe.Evidence) { ingress(nil)(e); e.Config.Components.Disable = []string{"gateway"} }, issue.Problem, []string{"services: Ingress shop/web is not served", "the cluster has no IngressClass", "remove gateway from components.disable", "install an ingress controller"}},
+		"no controller, but a class": {ingress(ptr.To("traefik")), issue.Problem, []string{"services: Ingress shop/web is not served", `IngressClass "traefik" does not exist`, "get ingressclasses"}},
+		"another class":              {ingress(ptr.To("traefik"), nginx), issue.Problem, []string{`IngressClass "traefik" does not exist (available: nginx)`, "kelp kubectl -n shop patch ingress web"}},
+		"no default class":           {ingress(nil, nginx), issue.Problem, []string{"it has no ingressClassName, and no IngressClass is the default (available: nginx)"}},
+		"controller is stopped":      {ingress(ptr.To("nginx"), nginx), issue.Problem, []string{"no running pod looks like the controller k8s.io/ingress-nginx of IngressClass nginx"}},
+		"class of the user":          {ingress(ptr.To("internal"), kelp), issue.Problem, []string{"kelp ingress serve internal --like nginx --from CIDR"}},
+		"class of an old controller": {ingress(ptr.To("nginx"), kelp, nginx), issue.Problem, []string{"no running pod", "kelp ingress serve nginx --like nginx --from CIDR --take-over"}},
+		"gateway is not deployed":    {ingress(ptr.To("kelp"), kelp), issue.Problem, []string{"Ingress shop/web is not served", "the gateway of kelp is not deployed"}},
+		"gateway has no address": {func(e *observe.Evidence) {
 			ingress(ptr.To("kelp"), kelp)(e)
 			e.Cluster.LoadBalancers = []corev1.Service{gateway}
-		}, finding.Problem, []string{"Ingress shop/web is not served", "the Service of the gateway has no address"}},
-		"address is not assigned": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"Ingress shop/web is not served", "the Service of the gateway has no address"}},
+		"address is not assigned": {func(e *observe.Evidence) {
 			ingress(ptr.To("kelp"), kelp)(e)
 			served := gateway
 			served.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.0.0.9"}}
 			e.Cluster.LoadBalancers = []corev1.Service{served}
-		}, finding.Problem, []string{"the component ingress has not assigned it"}},
-		"port conflict": {service(func(_ *evidence.Evidence, s *corev1.Service) {
+		}, issue.Problem, []string{"the component ingress has not assigned it"}},
+		"port conflict": {service(func(_ *observe.Evidence, s *corev1.Service) {
 			s.Status.Conditions = []metav1.Condition{{Type: corev1.LoadBalancerPortsError, Status: metav1.ConditionTrue, Message: "port 80/TCP is used by a process"}}
-		}), finding.Problem, []string{"services: Service shop/web of type LoadBalancer has no address", "port 80/TCP is used by a process", "kelp kubectl -n shop describe service web"}},
-		"other class": {service(func(_ *evidence.Evidence, s *corev1.Service) { s.Spec.LoadBalancerClass = ptr.To("metallb.io/x") }), finding.Problem, []string{"its loadBalancerClass metallb.io/x belongs to another controller"}},
-		"disabled":    {service(func(e *evidence.Evidence, _ *corev1.Service) { e.Config.Components.Disable = []string{"servicelb"} }), finding.Problem, []string{"the component servicelb is disabled", "components.disable"}},
-		"no node": {service(func(e *evidence.Evidence, _ *corev1.Service) {
+		}), issue.Problem, []string{"services: Service shop/web of type LoadBalancer has no address", "port 80/TCP is used by a process", "kelp kubectl -n shop describe service web"}},
+		"other class": {service(func(_ *observe.Evidence, s *corev1.Service) { s.Spec.LoadBalancerClass = ptr.To("metallb.io/x") }), issue.Problem, []string{"its loadBalancerClass metallb.io/x belongs to another controller"}},
+		"disabled":    {service(func(e *observe.Evidence, _ *corev1.Service) { e.Config.Components.Disable = []string{"servicelb"} }), issue.Problem, []string{"the component servicelb is disabled", "components.disable"}},
+		"no node": {service(func(e *observe.Evidence, _ *corev1.Service) {
 			e.Cluster.Nodes[0].Labels = map[string]string{corev1.LabelNodeExcludeBalancers: ""}
-		}), finding.Problem, []string{"no node is ready and without the label"}},
-		"local": {service(func(_ *evidence.Evidence, s *corev1.Service) {
+		}), issue.Problem, []string{"no node is ready and without the label"}},
+		"local": {service(func(_ *observe.Evidence, s *corev1.Service) {
 			s.Spec.ExternalTrafficPolicy = corev1.ServiceExternalTrafficPolicyLocal
-		}), finding.Problem, []string{"its externalTrafficPolicy is Local"}},
+		}), issue.Problem, []string{"its externalTrafficPolicy is Local"}},
 	} {
 		f.check(t, name)
 	}
@@ -83,7 +83,7 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 	served := healthy()
 	ingress(nil)(&served)
 	served.Cluster.Ingresses[0].Status.LoadBalancer.Ingress = []networkingv1.IngressLoadBalancerIngress{{IP: "10.0.0.9"}}
-	service(func(_ *evidence.Evidence, s *corev1.Service) {
+	service(func(_ *observe.Evidence, s *corev1.Service) {
 		s.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.0.0.9"}}
 	})(&served)
 	if list := sites.CheckServed(served); len(list) > 0 {
@@ -93,8 +93,8 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 
 func TestClaimsWithoutVolume(t *testing.T) {
 	t.Parallel()
-	claim := func(class *string, classes ...storagev1.StorageClass) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	claim := func(class *string, classes ...storagev1.StorageClass) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			e.Cluster.Claims = []corev1.PersistentVolumeClaim{{ObjectMeta: inShop("data"), Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: class}, Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimPending}}}
 			e.Cluster.Classes = append(e.Cluster.Classes, classes...)
 		}
@@ -104,14 +104,14 @@ func TestClaimsWithoutVolume(t *testing.T) {
 	}
 	fast := ptr.To("fast")
 	for name, f := range map[string]fault{
-		"no class":       {claim(nil), finding.Problem, []string{"volumes: PersistentVolumeClaim shop/data is not bound", "there is no default one (available: local-path)", "kelp kubectl annotate storageclass", "kelp kubectl -n shop describe pvc data"}},
-		"unknown class":  {claim(fast), finding.Problem, []string{"volumes:", `StorageClass "fast" does not exist (available: local-path)`}},
-		"no provisioner": {claim(fast, class("kubernetes.io/no-provisioner", storagev1.VolumeBindingImmediate)), finding.Problem, []string{"volumes:", "StorageClass fast does not create volumes"}},
-		"no volume yet":  {claim(fast, class("nfs.test", storagev1.VolumeBindingImmediate)), finding.Problem, []string{"volumes:", "the provisioner nfs.test of StorageClass fast has not created a volume and reports no error"}},
-		"error": {func(e *evidence.Evidence) {
+		"no class":       {claim(nil), issue.Problem, []string{"volumes: PersistentVolumeClaim shop/data is not bound", "there is no default one (available: local-path)", "kelp kubectl annotate storageclass", "kelp kubectl -n shop describe pvc data"}},
+		"unknown class":  {claim(fast), issue.Problem, []string{"volumes:", `StorageClass "fast" does not exist (available: local-path)`}},
+		"no provisioner": {claim(fast, class("kubernetes.io/no-provisioner", storagev1.VolumeBindingImmediate)), issue.Problem, []string{"volumes:", "StorageClass fast does not create volumes"}},
+		"no volume yet":  {claim(fast, class("nfs.test", storagev1.VolumeBindingImmediate)), issue.Problem, []string{"volumes:", "the provisioner nfs.test of StorageClass fast has not created a volume and reports no error"}},
+		"error": {func(e *observe.Evidence) {
 			claim(fast, class("nfs.test", storagev1.VolumeBindingImmediate))(e)
 			e.Cluster.Events = []corev1.Event{event("PersistentVolumeClaim", "data", "ProvisioningFailed", "quota exceeded", time.Minute)}
-		}, finding.Problem, []string{"volumes:", "quota exceeded"}},
+		}, issue.Problem, []string{"volumes:", "quota exceeded"}},
 	} {
 		f.check(t, name)
 	}

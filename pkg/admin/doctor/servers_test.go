@@ -9,11 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/status"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
@@ -22,18 +21,18 @@ var serverNames = []string{"main", "b", "c"}
 
 // addRandomMachines gives the evidence three servers and the agent "other", which can have problems, be
 // late, be silent or be down. It returns whether anything is wrong, and whether anything is unknown.
-func addRandomMachines(r *rand.Rand, e *evidence.Evidence) (wrong, unknown bool) {
+func addRandomMachines(r *rand.Rand, e *observe.Evidence) (wrong, unknown bool) {
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("b")) // c has no Node
 	codes := []health.Code{health.DiskFull, health.InputIgnored, health.SnapshotOverdue, health.StandbyMissing, health.VolumeBackupFailed}
 	for _, name := range slices.Concat(serverNames, []string{"other"}) {
-		m := evidence.Machine{Name: name, Server: name != "other", Report: evidence.Report{Uptime: 3 * time.Hour}}
+		m := observe.Machine{Name: name, Server: name != "other", Report: observe.Report{Uptime: 3 * time.Hour}}
 		mayBeSilent := name == "c" || name == "other"
 		switch n := r.IntN(14); {
 		case n == 0:
 			m.Report.Problems = []health.Problem{health.Problem{Code: codes[r.IntN(len(codes))], Object: "shop/data"}.Complete("kubelet", noon)}
 			wrong = true
 		case n == 1: // one of its own checks is late
-			m.Report.Problems = []health.Problem{{Code: verdict.CheckFailed, Object: "machine", Severity: health.Warning}}
+			m.Report.Problems = []health.Problem{{Code: issue.CheckFailed, Object: "machine", Severity: health.Warning}}
 			unknown = true
 		case n == 2 && mayBeSilent:
 			m.Err = "no answer came in time"
@@ -49,7 +48,7 @@ func addRandomMachines(r *rand.Rand, e *evidence.Evidence) (wrong, unknown bool)
 }
 
 // addRandomBackups is like addRandomMachines, for snapshots and volumes.
-func addRandomBackups(r *rand.Rand, e *evidence.Evidence) (wrong, unknown bool) {
+func addRandomBackups(r *rand.Rand, e *observe.Evidence) (wrong, unknown bool) {
 	switch r.IntN(12) {
 	case 0:
 		e.Cluster.Snapshots[0].Spec.Created = noon.AddDate(0, 0, -3)
@@ -68,7 +67,7 @@ func addRandomBackups(r *rand.Rand, e *evidence.Evidence) (wrong, unknown bool) 
 }
 
 // seenFrom returns the evidence that a command collects on one of the servers.
-func seenFrom(e evidence.Evidence, server evidence.Machine) evidence.Evidence {
+func seenFrom(e observe.Evidence, server observe.Machine) observe.Evidence {
 	e.Config.Node.Name = server.Name
 	e.Status = new(*e.Status)
 	e.Status.Problems = slices.DeleteFunc(slices.Clone(server.Report.Problems), func(p health.Problem) bool { return p.Component == "" })
@@ -76,7 +75,7 @@ func seenFrom(e evidence.Evidence, server evidence.Machine) evidence.Evidence {
 }
 
 // alertsOf returns the alerts of a server, and whether one of them would stop the heartbeat.
-func alertsOf(e evidence.Evidence) (keys []string, hasError bool) {
+func alertsOf(e observe.Evidence) (keys []string, hasError bool) {
 	e.Status = nil // the sender has only reports
 	s := judge.Survey(e)
 	s.Reported[""] = s.Problems
@@ -114,7 +113,7 @@ func TestAllServersConcludeTheSame(t *testing.T) {
 			line, _, _ := strings.Cut(status.Of(own).Conclusion(), "; unprotected: ")
 			report := Diagnose(own)
 			alerts, hasError := alertsOf(own)
-			said := fmt.Sprint(line, alerts, report.Count(finding.Problem) > 0)
+			said := fmt.Sprint(line, alerts, report.Count(issue.Problem) > 0)
 			first = cmp.Or(first, said)
 			concerns, isConcerned := strings.CutSuffix(line, "; run kelp doctor")
 			needsAttention := strings.HasPrefix(line, "needs attention")
@@ -126,7 +125,7 @@ func TestAllServersConcludeTheSame(t *testing.T) {
 				"a healthy cluster is not well":      !brokenApplications && !wrong && !unknown && line != "all is well",
 				"no alert would be sent":             (wrong || unknown) && len(alerts) == 0,
 				"status omits an alert":              len(alerts) > 0 && !isConcerned,
-				"only the heartbeat sees an error":   hasError && (!needsAttention || report.Count(finding.Problem) == 0),
+				"only the heartbeat sees an error":   hasError && (!needsAttention || report.Count(issue.Problem) == 0),
 				"the doctor ends with another line":  isConcerned && !strings.HasSuffix(printed(t, report), concerns+"\n"),
 				"the doctor has no finding about it": isConcerned && report.Summary() == "no problems found",
 			} {
@@ -147,7 +146,7 @@ func TestAllServersConcludeTheSame(t *testing.T) {
 func TestAgentDoesNotSpeakForBackups(t *testing.T) {
 	t.Parallel()
 	e := healthy()
-	e.Machines.List = []evidence.Machine{{Name: "agent", Report: evidence.Report{Problems: []health.Problem{{Code: health.SnapshotOverdue}}}}}
+	e.Machines.List = []observe.Machine{{Name: "agent", Report: observe.Report{Problems: []health.Problem{{Code: health.SnapshotOverdue}}}}}
 	if got := judge.All(e).Concerns(); got != "needs attention: 1 node with problems" {
 		t.Errorf("got %q", got)
 	}

@@ -13,12 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/node/podsockets"
 )
 
@@ -33,12 +32,12 @@ func (a application) listen(i int, addresses ...string) {
 	for _, address := range addresses {
 		listening.TCP = append(listening.TCP, netip.MustParseAddrPort(address))
 	}
-	a.setSockets(i, evidence.PodSockets{Listening: listening, Seen: true})
+	a.setSockets(i, observe.PodSockets{Listening: listening, Seen: true})
 }
 
-func (a application) setSockets(i int, sockets evidence.PodSockets) {
+func (a application) setSockets(i int, sockets observe.PodSockets) {
 	if a.e.Sockets == nil {
-		a.e.Sockets = map[types.UID]evidence.PodSockets{}
+		a.e.Sockets = map[types.UID]observe.PodSockets{}
 	}
 	a.pod(i).UID = types.UID(a.pod(i).Name)
 	a.e.Sockets[a.pod(i).UID] = sockets
@@ -55,7 +54,7 @@ func (a application) makeHeadlessForSite() {
 }
 
 // addBroker adds a NodePort Service without a site, whose two pods listen only on localhost.
-func addBroker(e *evidence.Evidence) application {
+func addBroker(e *observe.Evidence) application {
 	a := addApplication(e, "broker", 2)
 	a.service().Spec.Type = corev1.ServiceTypeNodePort
 	a.service().Spec.Ports = []corev1.ServicePort{{Port: 1883, TargetPort: intstr.FromInt32(1883)}}
@@ -67,78 +66,78 @@ func addBroker(e *evidence.Evidence) application {
 func TestServiceFailsOnlyIfNoPortCanWork(t *testing.T) {
 	t.Parallel()
 	const down = "service-down Service/shop/broker warning"
-	udp := evidence.PodSockets{Seen: true, Listening: podsockets.Listening{UDP: []netip.AddrPort{netip.MustParseAddrPort("0.0.0.0:1883")}}}
+	udp := observe.PodSockets{Seen: true, Listening: podsockets.Listening{UDP: []netip.AddrPort{netip.MustParseAddrPort("0.0.0.0:1883")}}}
 	for name, c := range map[string]struct {
 		change func(application)
-		state  verdict.State // empty if there is no verdict
+		state  issue.State // empty if there is no verdict
 		alerts []string
 	}{
 		"only IPv6": {func(a application) {
 			a.service().Spec.IPFamilies = []corev1.IPFamily{corev1.IPv4Protocol}
 			a.listen(0, "[::]:1883")
-		}, verdict.Failing, []string{down}},
+		}, issue.Failing, []string{down}},
 		"one of two IP families": {func(a application) {
 			a.service().Spec.IPFamilies = []corev1.IPFamily{corev1.IPv6Protocol, corev1.IPv4Protocol}
 			a.listen(0, "0.0.0.0:1883")
-		}, verdict.Ready, nil},
+		}, issue.Ready, nil},
 		"a silenced Deployment": {func(a application) {
 			a.deployment().Annotations = map[string]string{objects.AlertsAnnotation: "false"}
-		}, verdict.Failing, nil},
-		"only localhost":  {func(application) {}, verdict.Failing, []string{down}},
-		"one pod listens": {func(a application) { a.listen(1, "[::]:1883") }, verdict.Ready, nil},
-		"on the pod's IP": {func(a application) { a.listen(0, "10.42.0.5:1883") }, verdict.Ready, nil},
+		}, issue.Failing, nil},
+		"only localhost":  {func(application) {}, issue.Failing, []string{down}},
+		"one pod listens": {func(a application) { a.listen(1, "[::]:1883") }, issue.Ready, nil},
+		"on the pod's IP": {func(a application) { a.listen(0, "10.42.0.5:1883") }, issue.Ready, nil},
 		"an unused port": {func(a application) {
 			a.service().Spec.Ports = append(a.service().Spec.Ports, corev1.ServicePort{Port: 9001})
 			a.listen(0, "0.0.0.0:9001")
-		}, verdict.Ready, nil},
+		}, issue.Ready, nil},
 		"a named port": {func(a application) {
 			a.service().Spec.Ports[0].TargetPort = intstr.FromString("mqtt")
 			a.pod(0).Spec.Containers[0].Ports = []corev1.ContainerPort{{Name: "mqtt", ContainerPort: 8883}}
 			a.listen(0, "0.0.0.0:8883")
-		}, verdict.Ready, nil},
-		"a misspelled port": {func(a application) { a.service().Spec.Ports[0].TargetPort = intstr.FromString("mqt") }, verdict.Failing, []string{down}},
+		}, issue.Ready, nil},
+		"a misspelled port": {func(a application) { a.service().Spec.Ports[0].TargetPort = intstr.FromString("mqt") }, issue.Failing, []string{down}},
 		"UDP": {func(a application) {
 			a.service().Spec.Ports[0].Protocol = corev1.ProtocolUDP
 			a.setSockets(0, udp)
-		}, verdict.Ready, nil},
-		"UDP instead of TCP": {func(a application) { a.setSockets(0, udp) }, verdict.Failing, []string{down}},
-		"SCTP":               {func(a application) { a.service().Spec.Ports[0].Protocol = corev1.ProtocolSCTP }, verdict.Unchecked, nil},
-		"a new pod":          {func(a application) { a.pod(1).Status.Conditions[0].LastTransitionTime = ago(time.Second) }, verdict.Starting, nil},
+		}, issue.Ready, nil},
+		"UDP instead of TCP": {func(a application) { a.setSockets(0, udp) }, issue.Failing, []string{down}},
+		"SCTP":               {func(a application) { a.service().Spec.Ports[0].Protocol = corev1.ProtocolSCTP }, issue.Unchecked, nil},
+		"a new pod":          {func(a application) { a.pod(1).Status.Conditions[0].LastTransitionTime = ago(time.Second) }, issue.Starting, nil},
 		"after a reboot": {func(a application) {
 			a.pod(1).Status.ContainerStatuses[0].State.Running = &corev1.ContainerStateRunning{StartedAt: ago(time.Second)}
-		}, verdict.Starting, nil},
-		"a sandbox":      {func(a application) { a.setSockets(0, evidence.PodSockets{}) }, verdict.Unchecked, nil},
-		"an older node":  {func(a application) { a.setSockets(0, evidence.PodSockets{Unanswered: true}) }, verdict.Unchecked, nil},
-		"a RuntimeClass": {func(a application) { a.pod(0).Spec.RuntimeClassName = new("gvisor") }, verdict.Unchecked, nil},
+		}, issue.Starting, nil},
+		"a sandbox":      {func(a application) { a.setSockets(0, observe.PodSockets{}) }, issue.Unchecked, nil},
+		"an older node":  {func(a application) { a.setSockets(0, observe.PodSockets{Unanswered: true}) }, issue.Unchecked, nil},
+		"a RuntimeClass": {func(a application) { a.pod(0).Spec.RuntimeClassName = new("gvisor") }, issue.Unchecked, nil},
 		"a router": {func(a application) {
 			a.pod(0).Spec.Containers[0].SecurityContext = &corev1.SecurityContext{Capabilities: &corev1.Capabilities{Add: []corev1.Capability{"NET_ADMIN"}}}
-		}, verdict.Unchecked, nil},
-		"silenced":    {func(a application) { a.service().Annotations = map[string]string{objects.AlertsAnnotation: "false"} }, verdict.Failing, nil},
-		"crashing":    {func(a application) { a.crash(0); a.crash(1) }, verdict.Failing, []string{"workload-down Deployment/shop/broker warning"}},
-		"first start": {func(a application) { a.start(0, time.Minute); a.start(1, time.Minute) }, verdict.Starting, nil},
+		}, issue.Unchecked, nil},
+		"silenced":    {func(a application) { a.service().Annotations = map[string]string{objects.AlertsAnnotation: "false"} }, issue.Failing, nil},
+		"crashing":    {func(a application) { a.crash(0); a.crash(1) }, issue.Failing, []string{"workload-down Deployment/shop/broker warning"}},
+		"first start": {func(a application) { a.start(0, time.Minute); a.start(1, time.Minute) }, issue.Starting, nil},
 		"no address": {func(a application) {
 			a.listen(0, "0.0.0.0:1883")
 			a.service().Spec.Type = corev1.ServiceTypeLoadBalancer
-		}, verdict.Failing, []string{down}},
+		}, issue.Failing, []string{down}},
 		"no address yet": {func(a application) {
 			a.listen(0, "0.0.0.0:1883")
 			a.service().Spec.Type = corev1.ServiceTypeLoadBalancer
 			a.service().CreationTimestamp = ago(time.Second)
-		}, verdict.Starting, nil},
+		}, issue.Starting, nil},
 		"scaled to 0": {func(a application) {
 			a.deployment().Spec.Replicas = new(int32(0))
 			a.e.Cluster.Pods = a.e.Cluster.Pods[:1]
 		}, "", nil},
 		"nobody needs it": {func(a application) { a.service().Spec.Type = corev1.ServiceTypeClusterIP }, "", nil},
-		"headless":        {func(a application) { a.makeHeadlessForSite() }, verdict.Failing, []string{down}},
+		"headless":        {func(a application) { a.makeHeadlessForSite() }, issue.Failing, []string{down}},
 		"headless with another port": {func(a application) {
 			a.makeHeadlessForSite()
 			a.listen(0, "0.0.0.0:8883")
-		}, verdict.Ready, nil},
+		}, issue.Ready, nil},
 		"a site needs it": {func(a application) {
 			a.service().Spec.Type = corev1.ServiceTypeClusterIP
 			addApplication(a.e, "web", 1).pod(0).Spec.Containers[0].Env = []corev1.EnvVar{{Name: "MQTT_HOST", Value: "broker"}}
-		}, verdict.Failing, []string{down}},
+		}, issue.Failing, []string{down}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := healthy()
@@ -146,11 +145,11 @@ func TestServiceFailsOnlyIfNoPortCanWork(t *testing.T) {
 			c.change(a)
 			a.removeSite()
 			list := judge.All(e)
-			var state verdict.State
-			for _, v := range list.Of(verdict.Service) {
+			var state issue.State
+			for _, v := range list.Of(issue.Service) {
 				state = v.State
 			}
-			if state != c.state || (list.Concerns() != "") != (state == verdict.Failing) {
+			if state != c.state || (list.Concerns() != "") != (state == issue.Failing) {
 				t.Errorf("the Service is %q, want %q; the status says: %s", state, c.state, list.Conclusion())
 			}
 			checkSurveyed(t, judge.Survey(e).Problems, c.alerts...)
@@ -165,23 +164,23 @@ func TestDoctorSaysWhyServiceIsClosed(t *testing.T) {
 		"listens only on 80, 443":                     {"0.0.0.0:80", "[::]:80", "[::]:443", "127.0.0.1:22"},
 		"does not listen on any TCP port":             nil,
 	} {
-		fault{func(e *evidence.Evidence) {
+		fault{func(e *observe.Evidence) {
 			a := addBroker(e)
 			a.service().Spec.Type = corev1.ServiceTypeClusterIP
 			a.listen(0, addresses...)
 			a.removeSite()
-		}, finding.Warning, []string{"Service shop/broker refuses connections", want}}.check(t, want)
+		}, issue.Warning, []string{"Service shop/broker refuses connections", want}}.check(t, want)
 	}
 }
 
 func TestDoctorNamesTheIPFamilyOfAListener(t *testing.T) {
 	t.Parallel()
-	fault{func(e *evidence.Evidence) {
+	fault{func(e *observe.Evidence) {
 		a := addBroker(e)
 		a.service().Spec.IPFamilies = []corev1.IPFamily{corev1.IPv6Protocol}
 		a.listen(0, "0.0.0.0:1883", "[::1]:1883")
 		a.removeSite()
-	}, finding.Warning, []string{"only with IPv4, but the Service uses IPv6", "all addresses (::)"}}.check(t, "IPv4")
+	}, issue.Warning, []string{"only with IPv4, but the Service uses IPv6", "all addresses (::)"}}.check(t, "IPv4")
 }
 
 func TestHeadlessServiceThatNoSiteNeedsIsNoFinding(t *testing.T) {
@@ -198,12 +197,12 @@ func TestHeadlessServiceThatNoSiteNeedsIsNoFinding(t *testing.T) {
 
 func TestPortsOfHostAreNotCalledThoseOfAPod(t *testing.T) {
 	t.Parallel()
-	fault{func(e *evidence.Evidence) {
+	fault{func(e *observe.Evidence) {
 		a := addBroker(e)
 		a.pod(0).Spec.HostNetwork = true
 		a.listen(0, "0.0.0.0:22")
 		a.removeSite()
-	}, finding.Warning, []string{"does not listen on that port"}}.check(t, "hostNetwork")
+	}, issue.Warning, []string{"does not listen on that port"}}.check(t, "hostNetwork")
 }
 
 func TestServiceThatSelectsNothingFails(t *testing.T) {
@@ -254,7 +253,7 @@ func TestLoadBalancerFailsIfPoliciesAdmitNobodyFromOutside(t *testing.T) {
 		"hostNetwork":      {change: func(a application) { a.pod(0).Spec.HostNetwork = true }},
 		"UDP": {rules: to(1883, corev1.ProtocolUDP), change: func(a application) {
 			a.service().Spec.Ports[0].Protocol = corev1.ProtocolUDP
-			a.setSockets(0, evidence.PodSockets{})
+			a.setSockets(0, observe.PodSockets{})
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -336,7 +335,7 @@ func TestSocketsAreReadAgainUnlessServicesWork(t *testing.T) {
 	if !sites.NeedsSockets(e) {
 		t.Error("the node of a new pod is not asked")
 	}
-	a.setSockets(0, evidence.PodSockets{Unanswered: true})
+	a.setSockets(0, observe.PodSockets{Unanswered: true})
 	if got := judge.Survey(e).Unanswered; !slices.Equal(got, []string{"Service/shop/broker"}) {
 		t.Errorf("the Services on a silent node are %q", got)
 	}

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/node/pids"
@@ -21,7 +21,7 @@ import (
 
 // neighbours are a good and a bad application on one node, which is the last one.
 type neighbours struct {
-	e         *evidence.Evidence
+	e         *observe.Evidence
 	node      string
 	good, bad application
 }
@@ -30,7 +30,7 @@ func newNeighbours(node string) neighbours {
 	e := healthy()
 	if node != "main" {
 		e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode(node))
-		e.Machines.List = []evidence.Machine{{Name: node}}
+		e.Machines.List = []observe.Machine{{Name: node}}
 	}
 	n := neighbours{e: &e, node: node, good: addApplication(&e, "good", 1), bad: addApplication(&e, "bad", 1)}
 	n.good.pod(0).Spec.NodeName = node
@@ -81,8 +81,8 @@ func (n neighbours) check(t *testing.T, first string, effects ...string) {
 	t.Helper()
 	r := Diagnose(*n.e)
 	f := r.Findings[0]
-	others := slices.ContainsFunc(r.Findings[1:], func(f finding.Finding) bool { return f.Level == finding.Problem })
-	if f.Level != finding.Problem || !strings.Contains(f.Line(), first) || others {
+	others := slices.ContainsFunc(r.Findings[1:], func(f issue.Issue) bool { return f.Level == issue.Problem })
+	if f.Level != issue.Problem || !strings.Contains(f.Line(), first) || others {
 		t.Fatalf("on %s, want only the problem %q, got %+v", n.node, first, r.Findings)
 	}
 	var all string
@@ -105,7 +105,7 @@ func TestCulpritOfFullDiskIsFirst(t *testing.T) {
 		n := newNeighbours(node)
 		n.report(names.Disks, health.Problem{Code: health.DiskLow, Object: "/var/lib/kelp", Cause: "the disk is running out of inodes"})
 		n.report("maintenance", health.Problem{Code: health.DatastoreDiskLow, Cause: "little is left"})
-		if count := Diagnose(*n.e).Count(finding.Problem); count != 0 {
+		if count := Diagnose(*n.e).Count(issue.Problem); count != 0 {
 			t.Errorf("a low disk without victims has %d problems", count)
 		}
 		n.press(corev1.NodeDiskPressure)
@@ -139,7 +139,7 @@ func TestPodsOfDeletedCulpritAreNoVictims(t *testing.T) {
 	n := newNeighbours("main")
 	n.evict("deleted-abc-x", "memory", "1048576Ki", 2*time.Minute)
 	n.event("deleted-abc-y", "Evicted", "The node had condition: [MemoryPressure]. ", time.Minute)
-	if r := Diagnose(*n.e); r.Count(finding.Problem) != 0 || r.Count(finding.Warning) != 1 {
+	if r := Diagnose(*n.e); r.Count(issue.Problem) != 0 || r.Count(issue.Warning) != 1 {
 		t.Errorf("want only a warning, got %+v", r.Findings)
 	}
 }
@@ -148,7 +148,7 @@ func TestContainerThatEndedInGoodOrderWasNotKilled(t *testing.T) {
 	t.Parallel()
 	n := newNeighbours("main")
 	n.good.pod(0).Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Reason: "OOMKilled", FinishedAt: ago(time.Minute)}
-	if r := Diagnose(*n.e); r.Count(finding.Problem)+r.Count(finding.Warning) != 0 {
+	if r := Diagnose(*n.e); r.Count(issue.Problem)+r.Count(issue.Warning) != 0 {
 		t.Errorf("got %+v", r.Findings)
 	}
 }

@@ -6,14 +6,13 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
-func checkOnlySite(t *testing.T, e evidence.Evidence, state verdict.State, problems ...string) {
+func checkOnlySite(t *testing.T, e observe.Evidence, state issue.State, problems ...string) {
 	t.Helper()
 	if got := sites.Judge(e); len(got) != 1 || got[0].State != state || !slices.Equal(got[0].Problems, problems) {
 		t.Errorf("got %+v, want one site that is %s with the problems %q", got, state, problems)
@@ -24,15 +23,15 @@ func TestSiteFailsWithoutReadyGateway(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	addSite(&e)
-	checkOnlySite(t, e, verdict.Ready)
+	checkOnlySite(t, e, issue.Ready)
 	e.Cluster.Pods[1].Status.Conditions = nil
-	checkOnlySite(t, e, verdict.Failing, "no pod of the gateway is ready")
+	checkOnlySite(t, e, issue.Failing, "no pod of the gateway is ready")
 	e.Cluster.Pods, e.Cluster.Errs = nil, map[string]string{"pods": "forbidden"}
-	checkOnlySite(t, e, verdict.Unchecked)
+	checkOnlySite(t, e, issue.Unchecked)
 }
 
 // addSiteWithSecret adds a site at www.shop.test, and a Secret with a certificate for a name.
-func addSiteWithSecret(e *evidence.Evidence, secret, name string) {
+func addSiteWithSecret(e *observe.Evidence, secret, name string) {
 	addSite(e)
 	in := networkingv1.Ingress{ObjectMeta: e.Cluster.Services[0].ObjectMeta}
 	in.Spec.TLS = []networkingv1.IngressTLS{{Hosts: []string{"www.shop.test"}, SecretName: "tls"}}
@@ -45,14 +44,14 @@ func TestSecretForWrongHostDegradesSite(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"shop.test", "*.test", "*.www.shop.test"} {
 		cause := "the certificate in the Secret shop/tls is only for " + name
-		fault{func(e *evidence.Evidence) {
+		fault{func(e *observe.Evidence) {
 			addSiteWithSecret(e, "shop/tls", name)
-			checkOnlySite(t, *e, verdict.Degraded, cause)
-		}, finding.Warning, []string{"Ingress shop/web cannot use its certificate for www.shop.test", cause, "describe ingress web"}}.check(t, name)
+			checkOnlySite(t, *e, issue.Degraded, cause)
+		}, issue.Warning, []string{"Ingress shop/web cannot use its certificate for www.shop.test", cause, "describe ingress web"}}.check(t, name)
 	}
 	for name, secret := range map[string]string{"WWW.shop.test": "shop/tls", "*.shop.test": "shop/tls", "blog.test": "blog/tls"} {
 		e := healthy()
 		addSiteWithSecret(&e, secret, name)
-		checkOnlySite(t, e, verdict.Ready)
+		checkOnlySite(t, e, issue.Ready)
 	}
 }

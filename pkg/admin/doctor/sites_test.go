@@ -11,18 +11,18 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/yaml"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // addSite adds a site that works, and returns its backend.
-func addSite(e *evidence.Evidence) *objects.Backend {
+func addSite(e *observe.Evidence) *objects.Backend {
 	web := metav1.ObjectMeta{Namespace: "shop", Name: "web", Labels: map[string]string{"app": "web"}}
 	gateway := metav1.ObjectMeta{Namespace: routing.Namespace, OwnerReferences: []metav1.OwnerReference{{Kind: "DaemonSet", Name: "gateway", Controller: new(true)}}}
 	spec := corev1.PodSpec{NodeName: "main", Containers: []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 8080, Protocol: "TCP"}}}}}
@@ -41,27 +41,27 @@ func addSite(e *evidence.Evidence) *objects.Backend {
 func TestCausesOfBrokenSites(t *testing.T) {
 	t.Parallel()
 	for name, f := range map[string]fault{
-		"closed port": {func(e *evidence.Evidence) {
+		"closed port": {func(e *observe.Evidence) {
 			e.Traffic.Refused = map[objects.Endpoint]bool{addSite(e).Endpoints[0]: true}
-		}, finding.Problem, []string{"Ingress shop/web", "502", "targetPort 8080", "localhost"}},
-		"port name": {func(e *evidence.Evidence) { addSite(e).Endpoints[0].Port = 0 }, finding.Problem, []string{"503", "no port with this name", `"value":8080`}},
-		"selector": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"Ingress shop/web", "502", "targetPort 8080", "localhost"}},
+		"port name": {func(e *observe.Evidence) { addSite(e).Endpoints[0].Port = 0 }, issue.Problem, []string{"503", "no port with this name", `"value":8080`}},
+		"selector": {func(e *observe.Evidence) {
 			addSite(e).Endpoints = nil
 			e.Cluster.Services[0].Spec.Selector["app"] = "wbe"
-		}, finding.Problem, []string{"selector app=wbe", "set selector service web app=web"}},
-		"selector without a site": {func(e *evidence.Evidence) {
+		}, issue.Problem, []string{"selector app=wbe", "set selector service web app=web"}},
+		"selector without a site": {func(e *observe.Evidence) {
 			addSite(e)
 			e.Cluster.Websites, e.Cluster.Services[0].Spec.Selector["app"] = nil, "wbe"
-		}, finding.Warning, []string{"Service shop/web refuses", "selector app=wbe"}},
-		"errors": {func(e *evidence.Evidence) {
+		}, issue.Warning, []string{"Service shop/web refuses", "selector app=wbe"}},
+		"errors": {func(e *observe.Evidence) {
 			addSite(e)
 			e.Traffic.Errors = routing.RecentErrors{"Ingress/shop/web": {routing.BackendTLSFailed: 3}}
-		}, finding.Warning, []string{"failed 3 of", "backend-tls"}},
-		"ignored":       {func(e *evidence.Evidence) { addSite(e); e.Cluster.Websites[0].Problems = []string{"x has no effect"} }, finding.Warning, []string{"as written", "x has no effect"}},
-		"unused values": {func(e *evidence.Evidence) { e.Cluster.ChartConfigs = []apis.HelmChartConfig{{}} }, finding.Warning, []string{"HelmChartConfig", "no effect"}},
-		"filling disk": {func(e *evidence.Evidence) {
+		}, issue.Warning, []string{"failed 3 of", "backend-tls"}},
+		"ignored":       {func(e *observe.Evidence) { addSite(e); e.Cluster.Websites[0].Problems = []string{"x has no effect"} }, issue.Warning, []string{"as written", "x has no effect"}},
+		"unused values": {func(e *observe.Evidence) { e.Cluster.ChartConfigs = []apis.HelmChartConfig{{}} }, issue.Warning, []string{"HelmChartConfig", "no effect"}},
+		"filling disk": {func(e *observe.Evidence) {
 			e.Disks = []health.Problem{{Object: "/data", Cause: "running out", Severity: health.Warning}}
-		}, finding.Warning, []string{"/data: running out"}},
+		}, issue.Warning, []string{"/data: running out"}},
 	} {
 		f.check(t, name)
 	}

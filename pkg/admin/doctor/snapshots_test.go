@@ -3,15 +3,15 @@ package doctor
 import (
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 func TestBucketIsNotGoodBeforeFirstUpload(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	e.Cluster.Snapshots, e.Status.Started, e.Config.S3.AuthFrom = nil, e.Now, "missing"
-	if found := backups.CheckSnapshots(e); len(found) != 1 || found[0].Level != finding.Unknown {
+	if found := backups.CheckSnapshots(e); len(found) != 1 || found[0].Level != issue.Unknown {
 		t.Errorf("got %+v", found)
 	}
 }

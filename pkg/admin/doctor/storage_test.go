@@ -8,15 +8,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	unused "github.com/kelp-project/kelp/pkg/admin/doctor/storage"
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/storage"
+	"github.com/kelp-project/kelp/pkg/admin/checks/storage"
+	"github.com/kelp-project/kelp/pkg/admin/checks/unused"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
-func checkStorage(e evidence.Evidence) []finding.Finding {
+func checkStorage(e observe.Evidence) []issue.Issue {
 	return append(storage.Check(e), unused.CheckStrays(e)...)
 }
 
@@ -24,35 +24,35 @@ func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
 	t.Parallel()
 	const uid = "01234567-89ab-cdef-0123-456789abcdef"
 	const dir = "/data/storage/pvc-" + uid + "_shop_db"
-	lost := func(e *evidence.Evidence) { e.Storage[0].Volumes = nil }
+	lost := func(e *observe.Evidence) { e.Storage[0].Volumes = nil }
 	for name, c := range map[string]struct {
-		change func(*evidence.Evidence)
+		change func(*observe.Evidence)
 		want   string
 	}{
-		"present": {func(*evidence.Evidence) {}, ""},
+		"present": {func(*observe.Evidence) {}, ""},
 		"missing": {lost, "problem volumes the volume of PersistentVolumeClaim shop/db is missing on node main, so its pods do not start directory " + dir + " is missing"},
-		"replaced": {func(e *evidence.Evidence) {
+		"replaced": {func(e *observe.Evidence) {
 			e.Storage[0].Volumes[0].State = volumedir.Replaced
 			e.Storage[0].Mounted = true
 		}, "touch /data/storage/pvc-" + uid + ".volume"},
-		"being deleted": {func(e *evidence.Evidence) {
+		"being deleted": {func(e *observe.Evidence) {
 			lost(e)
 			e.Cluster.Volumes[0].Status.Phase = corev1.VolumeReleased
 		}, ""},
-		"of another provisioner": {func(e *evidence.Evidence) { e.Storage[0].Dir, e.Storage[0].Volumes = "/other/storage", nil }, ""},
-		"no response":            {func(e *evidence.Evidence) { e.Storage[0] = evidence.Storage{Node: "main", Err: "timeout"} }, "unknown volumes the volumes on node main were not checked: timeout"},
-		"no object":              {func(e *evidence.Evidence) { e.Cluster.Volumes = nil }, "warning volumes directory " + dir + " on node main has no PersistentVolume"},
-		"objects not listed": {func(e *evidence.Evidence) {
+		"of another provisioner": {func(e *observe.Evidence) { e.Storage[0].Dir, e.Storage[0].Volumes = "/other/storage", nil }, ""},
+		"no response":            {func(e *observe.Evidence) { e.Storage[0] = observe.Storage{Node: "main", Err: "timeout"} }, "unknown volumes the volumes on node main were not checked: timeout"},
+		"no object":              {func(e *observe.Evidence) { e.Cluster.Volumes = nil }, "warning volumes directory " + dir + " on node main has no PersistentVolume"},
+		"objects not listed": {func(e *observe.Evidence) {
 			e.Cluster.Volumes, e.Cluster.Errs = nil, map[string]string{"persistentvolumes": "timeout"}
 		}, ""},
-		"being provisioned": {func(e *evidence.Evidence) {
+		"being provisioned": {func(e *observe.Evidence) {
 			e.Cluster.Volumes = nil
 			e.Cluster.Claims = []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{UID: uid}, Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimPending}}}
 		}, ""},
-		"a path that is no volume": {func(e *evidence.Evidence) {
+		"a path that is no volume": {func(e *observe.Evidence) {
 			e.Storage[0].Volumes = append(e.Storage[0].Volumes, volumedir.Volume{Path: "/etc", State: volumedir.Present})
 		}, ""},
-		"on an agent": {func(e *evidence.Evidence) {
+		"on an agent": {func(e *observe.Evidence) {
 			e.Server, e.Cluster.Volumes, e.Storage[0].Volumes[0].State = false, nil, volumedir.Missing
 			source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "db"}}
 			e.Cluster.Pods = []corev1.Pod{{
@@ -61,7 +61,7 @@ func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
 		}, "PersistentVolumeClaim shop/db is missing"},
 	} {
 		e := healthy()
-		e.Storage = []evidence.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/data/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
+		e.Storage = []observe.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/data/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
 		e.Cluster.Volumes = []corev1.PersistentVolume{{
 			ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{volumedir.NodeAnnotation: "main"}},
 			Spec: corev1.PersistentVolumeSpec{
@@ -108,8 +108,8 @@ func TestDoctorOffersToDeleteOnlyWhatNothingCanMean(t *testing.T) {
 	t.Parallel()
 	const name = "pvc-01234567-89ab-cdef-0123-456789abcdef"
 	const dir = "/new/storage/" + name + "_shop_db"
-	withVolume := func(node string) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	withVolume := func(node string) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			pv := corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound}}
 			pv.Spec.Local = &corev1.LocalVolumeSource{}
 			pv.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "shop", Name: "db"}
@@ -118,23 +118,23 @@ func TestDoctorOffersToDeleteOnlyWhatNothingCanMean(t *testing.T) {
 		}
 	}
 	for what, c := range map[string]struct {
-		change func(*evidence.Evidence)
+		change func(*observe.Evidence)
 		want   string
 	}{
-		"nothing":                {func(*evidence.Evidence) {}, "may be its only copy: on main: rm -rf"},
+		"nothing":                {func(*observe.Evidence) {}, "may be its only copy: on main: rm -rf"},
 		"a moved data directory": {withVolume("main"), "leads to /old/storage/" + name + "_shop_db, and not to " + dir},
 		"a volume elsewhere":     {withVolume("other"), "on another node"},
-		"unlisted claims":        {func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"persistentvolumeclaims": "timeout"} }, "may still need it"},
-		"a claim": {func(e *evidence.Evidence) {
+		"unlisted claims":        {func(e *observe.Evidence) { e.Cluster.Errs = map[string]string{"persistentvolumeclaims": "timeout"} }, "may still need it"},
+		"a claim": {func(e *observe.Evidence) {
 			e.Cluster.Claims = []corev1.PersistentVolumeClaim{{Spec: corev1.PersistentVolumeClaimSpec{VolumeName: name}}}
 		}, "may still need it"},
-		"a host path": {func(e *evidence.Evidence) {
+		"a host path": {func(e *observe.Evidence) {
 			source := corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir + "/dumps"}}
 			e.Cluster.Pods = []corev1.Pod{{Spec: corev1.PodSpec{NodeName: "main", Volumes: []corev1.Volume{{VolumeSource: source}}}}}
 		}, "may still need it"},
 	} {
 		e := healthy()
-		e.Storage = []evidence.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/new/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
+		e.Storage = []observe.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/new/storage", Volumes: []volumedir.Volume{{Path: dir, State: volumedir.Present}}}}}
 		c.change(&e)
 		got := fmt.Sprint(checkStorage(e))
 		if !strings.Contains(got, c.want) || strings.Contains(got, "rm -rf") != (what == "nothing") {

@@ -8,11 +8,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/certificates"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -52,11 +52,11 @@ func TestSurveyNamesEachObject(t *testing.T) {
 		},
 		Upgrades: []apis.Upgrade{failed("replaced", 1), failed("newest", 2)},
 	}
-	checkSurveyed(t, judge.Survey(evidence.Evidence{Server: true, Now: time.Now(), Cluster: c}).Problems,
+	checkSurveyed(t, judge.Survey(observe.Evidence{Server: true, Now: time.Now(), Cluster: c}).Problems,
 		"node-lost lost error", "node-pressure full error", "site-certificate old.test warning", "site-down Ingress/shop/web error", "upgrade-failed newest warning")
 
-	partial := judge.Survey(evidence.Evidence{Cluster: objects.Cluster{Errs: map[string]string{"routes": "timeout"}}})
-	if partial.Covers(verdict.SiteDown) || !partial.Covers(verdict.NodeLost) {
+	partial := judge.Survey(observe.Evidence{Cluster: objects.Cluster{Errs: map[string]string{"routes": "timeout"}}})
+	if partial.Covers(issue.SiteDown) || !partial.Covers(issue.NodeLost) {
 		t.Errorf("only routes cannot be listed, but these count as checked: %v", partial.Checked)
 	}
 }
@@ -64,7 +64,7 @@ func TestSurveyNamesEachObject(t *testing.T) {
 func TestSurveyOfMachine(t *testing.T) {
 	t.Parallel()
 	at := time.Now()
-	e := evidence.Evidence{Now: at, Status: &localapi.Status{Upgrade: bootguard.State{Last: &bootguard.Outcome{Ended: at}}}, Certificates: []pki.Status{
+	e := observe.Evidence{Now: at, Status: &localapi.Status{Upgrade: bootguard.State{Last: &bootguard.Outcome{Ended: at}}}, Certificates: []pki.Status{
 		{Name: "fine", Signer: "ca", NotBefore: at, NotAfter: at.AddDate(1, 0, 0)},
 		{Name: "old", Signer: "ca", NotBefore: at.AddDate(-1, 0, 0), NotAfter: at.AddDate(0, 1, 0)},
 	}}

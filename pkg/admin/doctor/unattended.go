@@ -5,9 +5,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/supervisor"
 )
@@ -17,14 +17,14 @@ const subjectAlerts = "alerts"
 
 // checkUnattended says what a cluster with data lacks for the day on which its machine fails. These are only
 // notes, because its owner may use other tools for both.
-func checkUnattended(e evidence.Evidence) (list []finding.Finding) {
+func checkUnattended(e observe.Evidence) (list []issue.Issue) {
 	hasData := slices.ContainsFunc(e.Cluster.Claims, func(c corev1.PersistentVolumeClaim) bool { return c.Status.Phase == corev1.ClaimBound })
 	if !e.Server {
 		return nil
 	}
 	if hasData && e.Component(names.Alerts).Note == supervisor.DisabledNote {
-		list = append(list, finding.Finding{
-			Level: finding.Note, Subject: subjectAlerts, Text: "the cluster has data in volumes, but no alerts: nobody is told of a failure",
+		list = append(list, issue.Issue{
+			Level: issue.Note, Subject: subjectAlerts, Text: "the cluster has data in volumes, but no alerts: nobody is told of a failure",
 			Next: []string{"set alerts.webhook and alerts.heartbeat in the configuration file"},
 		})
 	}
@@ -32,7 +32,7 @@ func checkUnattended(e evidence.Evidence) (list []finding.Finding) {
 	if cause == "" {
 		return list
 	}
-	f := finding.Finding{Level: finding.Note, Subject: finding.SubjectSnapshots, Text: "the cluster has unprotected data", Cause: cause}
+	f := issue.Issue{Level: issue.Note, Subject: issue.SubjectSnapshots, Text: "the cluster has unprotected data", Cause: cause}
 	if !e.Datastore.External() { // the setup refuses that one
 		f.Next = []string{"to back up to a bucket or another machine, and get a recovery sheet: kelp snapshot setup"}
 	}

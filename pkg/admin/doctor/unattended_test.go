@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
 	"github.com/kelp-project/kelp/pkg/supervisor"
@@ -17,13 +17,13 @@ import (
 )
 
 func TestClusterWithDataGetsNotesAboutAlertsAndBackups(t *testing.T) {
-	e := evidence.Evidence{Server: true, Status: &localapi.Status{}}
+	e := observe.Evidence{Server: true, Status: &localapi.Status{}}
 	e.Status.Components = []supervisor.Status{{Name: names.Alerts, Note: supervisor.DisabledNote}}
 	expect := func(when string, want ...string) {
 		t.Helper()
 		got := checkUnattended(e)
-		if !slices.EqualFunc(got, want, func(f finding.Finding, part string) bool {
-			return f.Level == finding.Note && strings.Contains(f.Line(), part)
+		if !slices.EqualFunc(got, want, func(f issue.Issue, part string) bool {
+			return f.Level == issue.Note && strings.Contains(f.Line(), part)
 		}) {
 			t.Errorf("%s: got %+v, want notes with %q", when, got, want)
 		}

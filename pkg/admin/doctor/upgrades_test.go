@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
@@ -19,7 +19,7 @@ func TestFailedUpgradeIsReportedUntilAnotherReplacesIt(t *testing.T) {
 	reboot.CreationTimestamp, reboot.Spec.Action = ago(time.Minute), "Reboot"
 	want := []string{"the upgrade to v1.37.3+kelp1 failed", "node main rolled back", "kelp kubectl delete upgrade first"}
 	for name, all := range map[string][]apis.Upgrade{"alone": {failed}, "after another": {older, failed}, "before a reboot": {failed, reboot}} {
-		fault{func(e *evidence.Evidence) { e.Cluster.Upgrades = all }, finding.Warning, want}.check(t, name)
+		fault{func(e *observe.Evidence) { e.Cluster.Upgrades = all }, issue.Warning, want}.check(t, name)
 	}
 	e := healthy()
 	e.Cluster.Upgrades = []apis.Upgrade{failed, newer}
@@ -38,5 +38,5 @@ func TestHoldOfRebootsIsReportedUntilItIsDeleted(t *testing.T) {
 	byHand.CreationTimestamp = ago(time.Minute)
 	byHand.Spec.Action = apis.Reboot
 	want := []string{"the reboot failed", "automatic reboots are paused", "kelp kubectl delete upgrade first"}
-	fault{func(e *evidence.Evidence) { e.Cluster.Upgrades = []apis.Upgrade{held, byHand} }, finding.Warning, want}.check(t, "held")
+	fault{func(e *observe.Evidence) { e.Cluster.Upgrades = []apis.Upgrade{held, byHand} }, issue.Warning, want}.check(t, "held")
 }

@@ -14,30 +14,29 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // application is a Deployment with a site, whose parts the tests change.
 type application struct {
-	e    *evidence.Evidence
+	e    *observe.Evidence
 	name string
 }
 
 // addApplication adds a Deployment with ready pods, its Service and its site.
-func addApplication(e *evidence.Evidence, name string, replicas int32) application {
+func addApplication(e *observe.Evidence, name string, replicas int32) application {
 	c := &e.Cluster
-	if len(evidence.ReadyGateways(*c)) == 0 {
+	if len(observe.ReadyGateways(*c)) == 0 {
 		c.Pods = append(c.Pods, readyPod(routing.Namespace, "gateway-a", "DaemonSet", "gateway"))
 		c.Namespaces = []corev1.Namespace{{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}}
-		e.Traffic = evidence.Traffic{Asked: 1, Outcomes: routing.RecentOutcomes{}, Refused: map[objects.Endpoint]bool{}}
+		e.Traffic = observe.Traffic{Asked: 1, Outcomes: routing.RecentOutcomes{}, Refused: map[objects.Endpoint]bool{}}
 	}
 	meta := metav1.ObjectMeta{Namespace: "shop", Name: name, CreationTimestamp: ago(time.Hour)}
 	d := appsv1.Deployment{ObjectMeta: meta, Status: appsv1.DeploymentStatus{Replicas: replicas, UpdatedReplicas: replicas, AvailableReplicas: replicas}}
@@ -106,7 +105,7 @@ func (a application) answer(o routing.Outcomes) { a.e.Traffic.Outcomes["Ingress/
 var allFail = routing.Outcomes{Requests: 30, Failed: 30, Status: 500, SinceFailure: time.Minute, NeverWorked: 1}
 
 // addJob adds a Job with a condition, which can be empty.
-func addJob(e *evidence.Evidence, name string, age time.Duration, condition batchv1.JobConditionType, cron types.UID) {
+func addJob(e *observe.Evidence, name string, age time.Duration, condition batchv1.JobConditionType, cron types.UID) {
 	job := batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, CreationTimestamp: ago(age)}}
 	job.Status.Conditions = []batchv1.JobCondition{{Type: condition, Status: "True", LastTransitionTime: ago(age)}}
 	if cron != "" {
@@ -115,7 +114,7 @@ func addJob(e *evidence.Evidence, name string, age time.Duration, condition batc
 	e.Cluster.Jobs = append(e.Cluster.Jobs, job)
 }
 
-func addCronJob(e *evidence.Evidence, scheduled, succeeded time.Duration) *batchv1.CronJob {
+func addCronJob(e *observe.Evidence, scheduled, succeeded time.Duration) *batchv1.CronJob {
 	e.Cluster.CronJobs = []batchv1.CronJob{{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "dump", UID: "cron"},
 		Status:     batchv1.CronJobStatus{LastScheduleTime: new(ago(scheduled)), LastSuccessfulTime: new(ago(succeeded))},
@@ -192,7 +191,7 @@ func TestAlertsAboutApplications(t *testing.T) {
 }
 
 // randomState returns a cluster whose applications, nodes and evidence have random faults.
-func randomState(r *rand.Rand) evidence.Evidence {
+func randomState(r *rand.Rand) observe.Evidence {
 	e := healthy()
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("other"))
 	for n := range 1 + r.IntN(3) {
@@ -238,15 +237,15 @@ func randomState(r *rand.Rand) evidence.Evidence {
 // surfaces are what the commands, the alerts and the metrics show of one state.
 type surfaces struct {
 	doctor Report
-	status verdict.Applications
+	status issue.Applications
 	list   []sites.Site
-	alerts verdict.Survey
+	alerts issue.Survey
 }
 
 // mentions reports whether a warning or problem of the doctor names something.
 func (s surfaces) mentions(name string) bool {
-	return slices.ContainsFunc(withEffects(s.doctor), func(f finding.Finding) bool {
-		bad := f.Level == finding.Warning || f.Level == finding.Problem
+	return slices.ContainsFunc(withEffects(s.doctor), func(f issue.Issue) bool {
+		bad := f.Level == issue.Warning || f.Level == issue.Problem
 		return bad && strings.Contains(f.Text+strings.Join(f.Details, " "), name)
 	})
 }
@@ -264,28 +263,28 @@ func (s surfaces) disagreements() (list []string) {
 	counted := s.status.Unknown == ""
 	for _, site := range s.list {
 		name := site.Namespace + "/" + site.Name
-		expect(s.alerted(verdict.SiteDown, name) == (site.State == verdict.Failing), "the alerts differ about the site %s, which is %s", name, site.State)
-		expect(!counted || slices.Contains(s.status.Sites.NotReady, name) == (site.State != verdict.Ready), "status differs about the site %s, which is %s", name, site.State)
-		expect(site.State != verdict.Failing || s.mentions("Ingress "+name), "the doctor omits the failing site %s", name)
-		expect(site.State != verdict.Ready || !s.mentions("Ingress "+name), "the doctor blames the ready site %s", name)
-		expect(site.State != verdict.Unchecked || !s.alerts.Covers(verdict.SiteDown), "the alert of the unchecked site %s can end", name)
+		expect(s.alerted(issue.SiteDown, name) == (site.State == issue.Failing), "the alerts differ about the site %s, which is %s", name, site.State)
+		expect(!counted || slices.Contains(s.status.Sites.NotReady, name) == (site.State != issue.Ready), "status differs about the site %s, which is %s", name, site.State)
+		expect(site.State != issue.Failing || s.mentions("Ingress "+name), "the doctor omits the failing site %s", name)
+		expect(site.State != issue.Ready || !s.mentions("Ingress "+name), "the doctor blames the ready site %s", name)
+		expect(site.State != issue.Unchecked || !s.alerts.Covers(issue.SiteDown), "the alert of the unchecked site %s can end", name)
 	}
 	failing := 0
 	for _, p := range s.alerts.Problems {
 		_, name, _ := strings.Cut(p.Object, "/")
 		switch p.Code {
-		case verdict.WorkloadDown, verdict.JobFailed, verdict.RolloutStuck:
+		case issue.WorkloadDown, issue.JobFailed, issue.RolloutStuck:
 			expect(!counted || slices.Contains(s.status.Workloads.NotReady, name), "status omits %s %s", p.Code, name)
 			expect(s.mentions(name), "the doctor omits %s %s", p.Code, name)
-			expect(s.doctor.Count(finding.Problem) > 0, "the doctor exits with 0 despite %s %s", p.Code, name)
-			if p.Code != verdict.RolloutStuck {
+			expect(s.doctor.Count(issue.Problem) > 0, "the doctor exits with 0 despite %s %s", p.Code, name)
+			if p.Code != issue.RolloutStuck {
 				failing++
 			}
 		}
 	}
 	expect(!counted || failing == s.status.Workloads.Failing, "%d workloads fail in the alerts, and %d in status", failing, s.status.Workloads.Failing)
-	expect(s.alerted(verdict.NodeLost, "other") == s.mentions("node other "), "the alerts and the doctor differ about the node")
-	incomplete := s.alerts.Has(verdict.CheckFailed)
+	expect(s.alerted(issue.NodeLost, "other") == s.mentions("node other "), "the alerts and the doctor differ about the node")
+	incomplete := s.alerts.Has(issue.CheckFailed)
 	expect(incomplete == (!counted || s.status.Sites.Unchecked > 0) || s.status.Sites.Failing > 0, "status and the alerts differ about what was checked")
 	expect(!incomplete || !strings.Contains(s.doctor.Summary(), "no problems"), "the doctor finds no problems in what it has not seen")
 	return list

@@ -4,19 +4,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 func TestPartOfClusterIsNeverGood(t *testing.T) {
 	t.Parallel()
-	v := evidence.Visible{Evidence: healthy()}
-	if r := DiagnoseVisible(v); r.Count(finding.Good) > 0 || r.Count(finding.Unknown) == 0 || strings.Contains(r.Summary(), "no problems") {
+	v := observe.Visible{Evidence: healthy()}
+	if r := DiagnoseVisible(v); r.Count(issue.Good) > 0 || r.Count(issue.Unknown) == 0 || strings.Contains(r.Summary(), "no problems") {
 		t.Errorf("%s: %+v", r.Summary(), r)
 	}
 	v.Cluster.Nodes, v.Cluster.Errs = nil, map[string]string{"nodes": "forbidden", "jobs": "forbidden"}
-	if r := DiagnoseVisible(v); r.Count(finding.Problem) > 0 || judge.VisibleWorkloads(v) != nil {
+	if r := DiagnoseVisible(v); r.Count(issue.Problem) > 0 || judge.VisibleWorkloads(v) != nil {
 		t.Errorf("objects that cannot be listed count as missing: %+v, %+v", r, judge.VisibleWorkloads(v))
 	}
 }

@@ -9,14 +9,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 func TestOnlyWorkingWorkloadsAreGood(t *testing.T) {
 	t.Parallel()
-	running := func(age time.Duration, restarts, delay int32, probe string) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	running := func(age time.Duration, restarts, delay int32, probe string) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			p := waitingPod("web", "", "")
 			p.Status.Phase, p.Spec.Containers[0].ReadinessProbe = corev1.PodRunning, &corev1.Probe{InitialDelaySeconds: delay}
 			s := &p.Status.ContainerStatuses[0]
@@ -25,8 +25,8 @@ func TestOnlyWorkingWorkloadsAreGood(t *testing.T) {
 			e.Cluster.Pods, e.Cluster.Events = []corev1.Pod{p}, []corev1.Event{event("Pod", "web", "Unhealthy", probe, 0)}
 		}
 	}
-	job := func(failed, succeeded time.Duration) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	job := func(failed, succeeded time.Duration) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			e.Cluster.CronJobs = []batchv1.CronJob{{ObjectMeta: metav1.ObjectMeta{UID: "cron"}, Status: batchv1.CronJobStatus{LastSuccessfulTime: new(ago(succeeded))}}}
 			e.Cluster.Jobs = []batchv1.Job{{
 				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "dump", CreationTimestamp: ago(failed), OwnerReferences: []metav1.OwnerReference{{UID: "cron", Controller: new(true)}}},
@@ -35,14 +35,14 @@ func TestOnlyWorkingWorkloadsAreGood(t *testing.T) {
 		}
 	}
 	for name, f := range map[string]fault{
-		"readiness probe": {running(time.Hour, 0, 0, "Readiness probe failed: 404"), finding.Problem, []string{"shop/web", "not ready", "failed: 404"}},
-		"slow start":      {running(2*time.Minute, 0, 300, ""), finding.Note, []string{"1 of 1 pods are not ready yet"}},
-		"status 0":        {running(time.Second, 4, 0, ""), finding.Problem, []string{"crash loop", "status 0", "Job"}},
-		"liveness probe":  {running(time.Second, 4, 0, "Liveness probe failed: 500"), finding.Problem, []string{"crash loop", "Liveness probe failed: 500"}},
-		"failed Job":      {job(time.Hour, 2*time.Hour), finding.Problem, []string{"Job shop/dump has failed", "DeadlineExceeded"}},
-		"old Job":         {job(30*time.Hour, 40*time.Hour), finding.Warning, []string{"Job shop/dump has failed"}},
-		"later success":   {job(time.Hour, time.Minute), finding.Good, []string{"pods: "}},
-		"no pods":         {func(e *evidence.Evidence) { e.Cluster.StatefulSets = []appsv1.StatefulSet{{}} }, finding.Problem, []string{"StatefulSet", "0 of 1 pods"}},
+		"readiness probe": {running(time.Hour, 0, 0, "Readiness probe failed: 404"), issue.Problem, []string{"shop/web", "not ready", "failed: 404"}},
+		"slow start":      {running(2*time.Minute, 0, 300, ""), issue.Note, []string{"1 of 1 pods are not ready yet"}},
+		"status 0":        {running(time.Second, 4, 0, ""), issue.Problem, []string{"crash loop", "status 0", "Job"}},
+		"liveness probe":  {running(time.Second, 4, 0, "Liveness probe failed: 500"), issue.Problem, []string{"crash loop", "Liveness probe failed: 500"}},
+		"failed Job":      {job(time.Hour, 2*time.Hour), issue.Problem, []string{"Job shop/dump has failed", "DeadlineExceeded"}},
+		"old Job":         {job(30*time.Hour, 40*time.Hour), issue.Warning, []string{"Job shop/dump has failed"}},
+		"later success":   {job(time.Hour, time.Minute), issue.Good, []string{"pods: "}},
+		"no pods":         {func(e *observe.Evidence) { e.Cluster.StatefulSets = []appsv1.StatefulSet{{}} }, issue.Problem, []string{"StatefulSet", "0 of 1 pods"}},
 	} {
 		f.check(t, name)
 	}

@@ -8,13 +8,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
@@ -45,7 +44,7 @@ func (g Gate) Look(ctx context.Context, opts cluster.LookOptions) cluster.Look {
 
 func (g Gate) look(ctx context.Context, opts cluster.LookOptions) (look cluster.Look, _ error) {
 	unapplied := g.Applied(ctx) // first, so that the evidence contains what was applied
-	e, err := evidence.CollectApplications(ctx, g.Config, evidence.APITimeout)
+	e, err := observe.CollectApplications(ctx, g.Config, observe.APITimeout)
 	if err != nil {
 		return look, err
 	}
@@ -86,13 +85,13 @@ func (g Gate) look(ctx context.Context, opts cluster.LookOptions) (look cluster.
 }
 
 // lookAt returns what the verdicts say, and the requests that complete it.
-func lookAt(e evidence.Evidence, all []verdict.Verdict) (look cluster.Look, visits []visit) {
+func lookAt(e observe.Evidence, all []issue.Verdict) (look cluster.Look, visits []visit) {
 	if look.Missing = whatIsMissing(e); look.Missing != "" {
 		return look, nil
 	}
-	verdicts := map[string]verdict.Verdict{}
+	verdicts := map[string]issue.Verdict{}
 	for _, v := range all {
-		isApplication := v.Category == verdict.Site || v.Category == verdict.Workload
+		isApplication := v.Category == issue.Site || v.Category == issue.Workload
 		if isApplication && !v.Silenced {
 			verdicts[v.ID()] = v
 		}
@@ -125,7 +124,7 @@ func lookAt(e evidence.Evidence, all []verdict.Verdict) (look cluster.Look, visi
 			continue
 		}
 		seen := cluster.Seen{Application: apis.Application{ID: id}, Unsteady: usesAny(websites[id], unsteady)}
-		for _, outage := range finding.Problems(verdicts[id].Findings) {
+		for _, outage := range issue.Problems(verdicts[id].Findings) {
 			seen.Unsteady = true
 			if showsOutage(e, id, websites[id]) {
 				seen.Fault = outage.Cause
@@ -138,10 +137,10 @@ func lookAt(e evidence.Evidence, all []verdict.Verdict) (look cluster.Look, visi
 }
 
 // unsteadyPods returns the pods whose workload restarts often or sends no alerts, as NAMESPACE/NAME.
-func unsteadyPods(e evidence.Evidence, all []verdict.Verdict) map[string]bool {
+func unsteadyPods(e observe.Evidence, all []issue.Verdict) map[string]bool {
 	steady := map[string]bool{}
 	for _, v := range all {
-		isUnstable := slices.ContainsFunc(v.Findings, func(f finding.Finding) bool { return f.Code == verdict.WorkloadUnstable })
+		isUnstable := slices.ContainsFunc(v.Findings, func(f issue.Issue) bool { return f.Code == issue.WorkloadUnstable })
 		steady[v.ID()] = !v.Silenced && !isUnstable
 	}
 	pods := map[string]bool{}
@@ -153,7 +152,7 @@ func unsteadyPods(e evidence.Evidence, all []verdict.Verdict) map[string]bool {
 	return pods
 }
 
-func whatIsMissing(e evidence.Evidence) string {
+func whatIsMissing(e observe.Evidence) string {
 	for _, list := range slices.Concat(sites.Needs, workloads.Needs, []string{"nodes", "events"}) {
 		if e.Lacks(list) {
 			return fmt.Sprintf("cannot list %s: %s", list, e.Cluster.Errs[list])
@@ -165,11 +164,11 @@ func whatIsMissing(e evidence.Evidence) string {
 	return ""
 }
 
-func seeWorkload(w workloads.Capacity, v verdict.Verdict, revision string) cluster.Seen {
+func seeWorkload(w workloads.Capacity, v issue.Verdict, revision string) cluster.Seen {
 	mayEnd := slices.ContainsFunc(w.Pods, func(p *corev1.Pod) bool { return p.Spec.RestartPolicy != corev1.RestartPolicyAlways })
 	seen := cluster.Seen{
 		Application: apis.Application{ID: w.ID, Pods: min(w.Serving, w.Wanted)},
-		Unsteady:    v.State != verdict.Ready || mayEnd,
+		Unsteady:    v.State != issue.Ready || mayEnd,
 		StartTime:   w.StartTime(),
 	}
 	if !slices.ContainsFunc(w.Pods, workloads.IsPackaged) { // the upgrade itself changes kelp's own components

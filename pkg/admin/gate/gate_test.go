@@ -7,16 +7,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 // An older release has no verdicts about Services, so the upgrade would get the blame for an old fault.
 func TestGateIgnoresServiceThatRefusesConnections(t *testing.T) {
 	t.Parallel()
 	meta := metav1.ObjectMeta{Namespace: "shop", Name: "broker", UID: "broker", Labels: map[string]string{"app": "broker"}}
-	e := evidence.Evidence{Now: metav1.Now().Time, Sockets: map[types.UID]evidence.PodSockets{"broker": {Seen: true}}}
+	e := observe.Evidence{Now: metav1.Now().Time, Sockets: map[types.UID]observe.PodSockets{"broker": {Seen: true}}}
 	e.Cluster.Pods = []corev1.Pod{{
 		ObjectMeta: meta,
 		Spec:       corev1.PodSpec{NodeName: "main"},
@@ -27,7 +27,7 @@ func TestGateIgnoresServiceThatRefusesConnections(t *testing.T) {
 		Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, Selector: meta.Labels, Ports: []corev1.ServicePort{{Port: 1883}}},
 	}}
 	verdicts := judge.Applications(e)
-	if verdicts.Tally(verdict.Service).Failing != 1 {
+	if verdicts.Tally(issue.Service).Failing != 1 {
 		t.Fatalf("the Service does not fail: %+v", verdicts)
 	}
 	look, _ := lookAt(e, verdicts)

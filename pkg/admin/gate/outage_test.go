@@ -6,11 +6,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
@@ -19,26 +18,26 @@ func TestVerdictFailsASiteOnlyWithEvidenceFromTheGateway(t *testing.T) {
 	report := routing.Report{Kind: "Ingress", Namespace: "shop", Name: "web"}
 	endpoint := objects.Endpoint{Pod: "web-1", Port: 80, Ready: true}
 	for name, c := range map[string]struct {
-		change func(*evidence.Evidence)
+		change func(*observe.Evidence)
 		fails  bool
 	}{
-		"only a stricter judge": {func(*evidence.Evidence) {}, false},
-		"a rejected route":      {func(e *evidence.Evidence) { e.Cluster.Routes = []objects.RouteProblem{objects.RouteProblem(report)} }, true},
-		"no listener":           {func(e *evidence.Evidence) { e.Cluster.Websites[0].NoListener = true }, true},
-		"no ready endpoint":     {func(e *evidence.Evidence) { e.Cluster.Websites[0].Backends[0].Endpoints[0].Ready = false }, true},
-		"a closed port":         {func(e *evidence.Evidence) { e.Traffic.Refused = map[objects.Endpoint]bool{endpoint: true} }, true},
-		"failed visitors": {func(e *evidence.Evidence) {
+		"only a stricter judge": {func(*observe.Evidence) {}, false},
+		"a rejected route":      {func(e *observe.Evidence) { e.Cluster.Routes = []objects.RouteProblem{objects.RouteProblem(report)} }, true},
+		"no listener":           {func(e *observe.Evidence) { e.Cluster.Websites[0].NoListener = true }, true},
+		"no ready endpoint":     {func(e *observe.Evidence) { e.Cluster.Websites[0].Backends[0].Endpoints[0].Ready = false }, true},
+		"a closed port":         {func(e *observe.Evidence) { e.Traffic.Refused = map[objects.Endpoint]bool{endpoint: true} }, true},
+		"failed visitors": {func(e *observe.Evidence) {
 			e.Traffic.Outcomes = map[string]routing.Outcomes{sites.ID(report): {Requests: 20, Failed: 20}}
 		}, true},
 	} {
-		e := evidence.Evidence{Now: metav1.Now().Time}
+		e := observe.Evidence{Now: metav1.Now().Time}
 		e.Cluster.Services = []corev1.Service{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}}
 		backend := objects.Backend{Namespace: "shop", Service: "web", Endpoints: []objects.Endpoint{endpoint}}
 		e.Cluster.Websites = []objects.Website{{Report: report, Backends: []objects.Backend{backend}}}
 		c.change(&e)
-		failing := verdict.Verdict{Category: verdict.Site, Kind: report.Kind, Namespace: "shop", Name: "web", State: verdict.Failing}
-		failing.Findings = []finding.Finding{finding.NewProblem(finding.SubjectServices, "is down", "a cause").WithCode(verdict.SiteDown)}
-		look, _ := lookAt(e, []verdict.Verdict{failing})
+		failing := issue.Verdict{Category: issue.Site, Kind: report.Kind, Namespace: "shop", Name: "web", State: issue.Failing}
+		failing.Findings = []issue.Issue{issue.NewProblem(issue.SubjectServices, "is down", "a cause").WithCode(issue.SiteDown)}
+		look, _ := lookAt(e, []issue.Verdict{failing})
 		if len(look.Applications) != 1 || !look.Applications[0].Unsteady || (look.Applications[0].Fault != "") != c.fails {
 			t.Errorf("%s: the gate sees %+v", name, look)
 		}

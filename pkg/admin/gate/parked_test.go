@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 func TestServiceIsParkedOnlyIfNoPodIsWanted(t *testing.T) {
@@ -27,7 +27,7 @@ func TestServiceIsParkedOnlyIfNoPodIsWanted(t *testing.T) {
 		"its pods are not created":   {deployment(1), nil, false},
 		"a pod without a controller": {nil, []corev1.Pod{{ObjectMeta: meta}}, false},
 	} {
-		var e evidence.Evidence
+		var e observe.Evidence
 		e.Cluster.Services = []corev1.Service{{ObjectMeta: meta, Spec: corev1.ServiceSpec{Selector: meta.Labels}}}
 		e.Cluster.Deployments = c.deployments
 		e.Cluster.Pods = c.pods

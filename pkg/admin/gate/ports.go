@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -44,7 +44,7 @@ type port struct {
 }
 
 // portsOf returns the gateway's Service, and the TCP ports of the other LoadBalancer Services that have pods.
-func portsOf(e evidence.Evidence, verdicts []verdict.Verdict) (list []port) {
+func portsOf(e observe.Evidence, verdicts []issue.Verdict) (list []port) {
 	counts := map[string]bool{}
 	for _, v := range verdicts { // only whether it has a verdict
 		counts[v.ID()] = !v.Silenced

@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 func TestGateConnectsToTCPPortsExceptThoseOfMySQL(t *testing.T) {
@@ -32,7 +32,7 @@ func TestGateConnectsToTCPPortsExceptThoseOfMySQL(t *testing.T) {
 		{Protocol: corev1.ProtocolTCP, Port: 3307, Name: "mariadb"},
 	}
 	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}}
-	e := evidence.Evidence{Now: metav1.Now().Time}
+	e := observe.Evidence{Now: metav1.Now().Time}
 	e.Cluster.Pods = []corev1.Pod{pod}
 	e.Cluster.Services = []corev1.Service{service}
 	ports := portsOf(e, judge.Applications(e))

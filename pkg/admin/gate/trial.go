@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -23,7 +23,7 @@ const trialMark = "kelp.io/trial"
 
 // tryNewGateway starts the new gateway in a pod, adds its answers to a look, and deletes the pod. If there is
 // no new gateway, or the cluster allows no such pod, it returns the look as it is.
-func (g Gate) tryNewGateway(ctx context.Context, e evidence.Evidence, owner apis.Upgrade, look cluster.Look,
+func (g Gate) tryNewGateway(ctx context.Context, e observe.Evidence, owner apis.Upgrade, look cluster.Look,
 	visits []visit) (cluster.Look, error) {
 	template, isHeld := heldGateway(e.Cluster.DaemonSets)
 	serving := gatewaysOf(e, g.Config.Node.Name)

@@ -16,9 +16,9 @@ import (
 	"k8s.io/client-go/metadata"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/traefik"
@@ -42,7 +42,7 @@ var siteKinds = []struct {
 
 // listRoutes returns the revision of each Ingress and route, by its ID.
 func listRoutes(ctx context.Context, client metadata.Interface) (map[string]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, evidence.APITimeout)
+	ctx, cancel := context.WithTimeout(ctx, observe.APITimeout)
 	defer cancel()
 	revisions := map[string]string{}
 	for _, k := range siteKinds {
@@ -76,7 +76,7 @@ func revisionOf(o *metav1.ObjectMeta) string {
 }
 
 // unserved returns the sites that exist and have no verdict. A site that a new version overlooks was not deleted.
-func unserved(routes map[string]string, verdicts []verdict.Verdict) (list []cluster.Seen) {
+func unserved(routes map[string]string, verdicts []issue.Verdict) (list []cluster.Seen) {
 	judged := map[string]bool{}
 	for _, v := range verdicts {
 		judged[v.ID()] = true

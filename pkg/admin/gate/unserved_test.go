@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/metadata/fake"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 func TestRouteThatTheGatewayHasLostIsNotDeleted(t *testing.T) {
@@ -25,7 +25,7 @@ func TestRouteThatTheGatewayHasLostIsNotDeleted(t *testing.T) {
 		object("gateway.networking.k8s.io/v1", "HTTPRoute", "served"),
 		object("traefik.containo.us/v1alpha1", "IngressRoute", "lost"))
 	routes, err := listRoutes(t.Context(), client)
-	list := unserved(routes, []verdict.Verdict{{Kind: "HTTPRoute", Namespace: "shop", Name: "served"}})
+	list := unserved(routes, []issue.Verdict{{Kind: "HTTPRoute", Namespace: "shop", Name: "served"}})
 	var got []string
 	for _, seen := range list {
 		got = append(got, seen.ID)

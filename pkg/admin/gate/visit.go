@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
@@ -99,9 +99,9 @@ type gatewayPod struct {
 
 // gatewaysOf returns the newest ready pod of a node, or else the newest pod of the cluster. Without a node, it
 // returns several pods, so that the record omits a site that fails at one of them.
-func gatewaysOf(e evidence.Evidence, node string) (list []gatewayPod) {
+func gatewaysOf(e observe.Evidence, node string) (list []gatewayPod) {
 	readySince := func(p *corev1.Pod) time.Time { return podutil.GetPodReadyCondition(p.Status).LastTransitionTime.Time }
-	pods := evidence.ReadyGateways(e.Cluster)
+	pods := observe.ReadyGateways(e.Cluster)
 	slices.SortFunc(pods, func(a, b *corev1.Pod) int { return readySince(b).Compare(readySince(a)) })
 	for _, p := range pods {
 		if p.DeletionTimestamp != nil {

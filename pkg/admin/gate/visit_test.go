@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
@@ -106,7 +106,7 @@ func TestRedirectToALoginIsRecognized(t *testing.T) {
 
 func TestSitesAreVisitedAtThePodOfTheChangedNode(t *testing.T) {
 	t.Parallel()
-	var e evidence.Evidence
+	var e observe.Evidence
 	for i, node := range []string{"old", "changed", "newest"} {
 		owner := metav1.OwnerReference{Name: "gateway", Controller: new(true)}
 		p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "kelp-gateway", OwnerReferences: []metav1.OwnerReference{owner}}}

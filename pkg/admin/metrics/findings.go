@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -19,14 +19,14 @@ func ClusterFindings(current func() config.Config) func() []health.Problem {
 	return Cached(30*time.Second, func() ([]health.Problem, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
 		defer cancel()
-		survey := judge.Survey(judge.Collect(ctx, current(), evidence.Scope{Timeout: evidence.APITimeout}))
+		survey := judge.Survey(judge.Collect(ctx, current(), observe.Scope{Timeout: observe.APITimeout}))
 		last = updated(last, survey)
 		return last, nil
 	})
 }
 
 // updated returns the problems of a survey. Those that it could not check stay as they were.
-func updated(last []health.Problem, survey verdict.Survey) []health.Problem {
+func updated(last []health.Problem, survey issue.Survey) []health.Problem {
 	kept := slices.DeleteFunc(slices.Clone(last), func(old health.Problem) bool {
 		foundAgain := slices.ContainsFunc(survey.Problems, func(p health.Problem) bool { return p.Code == old.Code && p.Object == old.Object })
 		return survey.Covers(old.Code) || foundAgain

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -29,7 +29,7 @@ func TestVersions(t *testing.T) {
 	t.Parallel()
 	now := datadir.Stamp{Version: "v1.37.2+kelp2", Kubernetes: "v1.37.2"}
 	for content, want := range map[string]struct {
-		level finding.Level
+		level issue.Level
 		text  string
 	}{
 		`{"version":"v1.37.2+kelp2","kubernetes":"v1.37.2"}`: {Good, "written by kelp v1.37.2+kelp2"},

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/tests/need"
@@ -23,7 +23,7 @@ func TestCheckDisk(t *testing.T) {
 		disk   Disk
 		err    error
 		change func(*config.Config)
-		level  finding.Level
+		level  issue.Level
 		want   string
 	}{
 		"healthy":        {disk: fine, level: Good, want: "/data has 50 GiB of free space"},

@@ -11,7 +11,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 	semver "k8s.io/apimachinery/pkg/util/version"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/tests/need"
 )
@@ -107,7 +107,7 @@ func TestCheckCgroups(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		seen  Cgroups
-		level finding.Level
+		level issue.Level
 		want  string
 	}{
 		"v2":              {Cgroups{Unified: true, Controllers: strings.Fields("cpuset cpu io memory hugetlb pids")}, Good, "cgroup v2 with cpu, cpuset, memory, pids"},
@@ -132,7 +132,7 @@ func TestCheckPacketFilters(t *testing.T) {
 	missing := &exec.Error{Name: "nft", Err: exec.ErrNotFound}
 	for _, c := range []struct {
 		filters PacketFilters
-		level   finding.Level
+		level   issue.Level
 		want    string
 	}{
 		{PacketFilters{}, Good, "kube-proxy will use nftables"},

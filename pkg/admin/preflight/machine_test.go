@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -98,7 +98,7 @@ func TestCheckFsyncs(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		fsyncs Fsyncs
-		level  finding.Level
+		level  issue.Level
 		want   string
 	}{
 		"fast":            {with(0), Good, "median 1ms, p95 1ms"},

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
 // texts returns the findings of a level, one per line.
-func texts(found []Finding, level finding.Level) string {
+func texts(found []Finding, level issue.Level) string {
 	var lines []string
 	for _, f := range found {
 		if f.Level == level {

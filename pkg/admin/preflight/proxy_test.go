@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
@@ -17,7 +17,7 @@ func TestCheckProxies(t *testing.T) {
 	running := func(environ ...string) Proxies { return Proxies{Running: of(environ...), PID: 7} }
 	for name, c := range map[string]struct {
 		proxies Proxies
-		level   finding.Level
+		level   issue.Level
 		want    string
 	}{
 		"before the installation": {Proxies{Shell: of(proxy)}, Good, "use the proxy proxy.example:3128;"},

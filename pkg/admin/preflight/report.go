@@ -8,25 +8,25 @@ import (
 
 	"github.com/containerd/log"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 )
 
 // Finding is the result of a check. Its subject is the name of the check, such as "port 6443".
-type Finding = finding.Finding
+type Finding = issue.Issue
 
 // The levels that checks use.
 const (
-	Good    = finding.Good
-	Warning = finding.Warning // kelp works, but not optimally
-	Error   = finding.Problem // kelp cannot run
+	Good    = issue.Good
+	Warning = issue.Warning // kelp works, but not optimally
+	Error   = issue.Problem // kelp cannot run
 )
 
 func good(check, text string) Finding { return Finding{Level: Good, Subject: check, Text: text} }
 
 func warning(check, text, fix string) Finding {
-	f := finding.NewWarning(check, text, "")
+	f := issue.NewWarning(check, text, "")
 	if fix != "" {
 		f.Next = []string{fix}
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -50,10 +50,10 @@ func (c Cluster) printOwned(t printable.Table, now time.Time) {
 }
 
 // byHostNames returns a tally of sites in which each site goes by its host name.
-func (c Cluster) byHostNames(sites verdict.Tally) verdict.Tally {
+func (c Cluster) byHostNames(sites issue.Tally) issue.Tally {
 	sites.NotReady = slices.Clone(sites.NotReady)
-	for _, v := range c.Verdicts.Of(verdict.Site) {
-		if i := slices.Index(sites.NotReady, v.Namespace+"/"+v.Name); i >= 0 && v.State != verdict.Ready {
+	for _, v := range c.Verdicts.Of(issue.Site) {
+		if i := slices.Index(sites.NotReady, v.Namespace+"/"+v.Name); i >= 0 && v.State != issue.Ready {
 			sites.NotReady[i] = v.Title()
 		}
 	}
@@ -62,11 +62,11 @@ func (c Cluster) byHostNames(sites verdict.Tally) verdict.Tally {
 
 // printServices adds a row if Services have verdicts. A Service whose sockets cannot be seen may be ready.
 func (c Cluster) printServices(t printable.Table) {
-	all := c.Verdicts.Of(verdict.Service)
-	seen := slices.DeleteFunc(slices.Clone(all), func(v verdict.Verdict) bool { return v.State == verdict.Unchecked })
+	all := c.Verdicts.Of(issue.Service)
+	seen := slices.DeleteFunc(slices.Clone(all), func(v issue.Verdict) bool { return v.State == issue.Unchecked })
 	var parts []string
 	if len(seen) > 0 {
-		parts = append(parts, tallyLine(seen.Tally(verdict.Service), "ready", "kelp doctor"))
+		parts = append(parts, tallyLine(seen.Tally(issue.Service), "ready", "kelp doctor"))
 	}
 	if unseen := len(all) - len(seen); unseen > 0 {
 		parts = append(parts, fmt.Sprintf("%d could not be checked", unseen))
@@ -84,8 +84,8 @@ func (c Cluster) printSnapshots(t printable.Table, now time.Time) {
 	if c.Snapshots.Incomplete != "" {
 		t.Row("", c.Snapshots.Incomplete)
 	}
-	for _, v := range c.Verdicts.Of(verdict.Backup) {
-		if v.Kind == backups.KindSnapshots && v.State == verdict.Failing {
+	for _, v := range c.Verdicts.Of(issue.Backup) {
+		if v.Kind == backups.KindSnapshots && v.State == issue.Failing {
 			t.Row("", v.Findings[len(v.Findings)-1].Cause)
 		}
 	}
@@ -100,7 +100,7 @@ func (c Cluster) printSnapshots(t printable.Table, now time.Time) {
 	}
 }
 
-func tallyLine(t verdict.Tally, state, command string) string {
+func tallyLine(t issue.Tally, state, command string) string {
 	if t.Total == 0 {
 		return "none"
 	}

@@ -4,19 +4,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 func TestStatusStartsWithApplications(t *testing.T) {
 	t.Parallel()
-	for want, a := range map[string]verdict.Applications{
+	for want, a := range map[string]issue.Applications{
 		"problems  sites and workloads were not checked: timeout\ncluster ": {Unknown: "timeout"},
 		`sites      1 of 2 ready, 1 not ready: shop/web; see kelp ingress list
 workloads  none
 volumes    1 of 1 bound
 problems   1 in applications: run kelp doctor
-cluster `: {Sites: verdict.Tally{Total: 2, NotReady: []string{"shop/web"}}, Claims: verdict.Tally{Total: 1}, Problems: 1},
+cluster `: {Sites: issue.Tally{Total: 2, NotReady: []string{"shop/web"}}, Claims: issue.Tally{Total: 1}, Problems: 1},
 	} {
 		var out strings.Builder
 		if err := (Cluster{Applications: &a, Nodes: []Node{{}}}).Print(&out, noon); err != nil || !strings.HasPrefix(out.String(), want) {
@@ -27,7 +26,7 @@ cluster `: {Sites: verdict.Tally{Total: 2, NotReady: []string{"shop/web"}}, Clai
 
 func TestTallyCountsWhatIsNotReady(t *testing.T) {
 	t.Parallel()
-	for want, tally := range map[string]verdict.Tally{
+	for want, tally := range map[string]issue.Tally{
 		"2 of 2 ready": {Total: 2},
 		"2 not ready: gitea/gitea, home/node-red; see it":       {Total: 2, NotReady: []string{"gitea/gitea", "home/node-red"}},
 		"1 of 5 ready, 4 not ready: a, b, c and 1 more; see it": {Total: 5, NotReady: []string{"a", "b", "c", "d"}},
@@ -40,12 +39,12 @@ func TestTallyCountsWhatIsNotReady(t *testing.T) {
 
 func TestStatusNamesHostsServicesAndPartsOfTheCluster(t *testing.T) {
 	t.Parallel()
-	list := verdict.List{
-		{Category: verdict.Site, Namespace: "git", Name: "web", State: verdict.Failing, Hosts: []string{"git.example.com"}},
-		{Category: verdict.Service, Namespace: "home", Name: "broker", State: verdict.Failing},
-		{Category: verdict.Service, Namespace: "home", Name: "sandboxed", State: verdict.Unchecked},
-		{Kind: verdict.KindCheck, Name: "dns", Findings: []finding.Finding{{Level: finding.Warning, Cause: "the cluster DNS does not answer\nmore"}}},
-		{Kind: verdict.KindApplications},
+	list := issue.Verdicts{
+		{Category: issue.Site, Namespace: "git", Name: "web", State: issue.Failing, Hosts: []string{"git.example.com"}},
+		{Category: issue.Service, Namespace: "home", Name: "broker", State: issue.Failing},
+		{Category: issue.Service, Namespace: "home", Name: "sandboxed", State: issue.Unchecked},
+		{Kind: issue.KindCheck, Name: "dns", Findings: []issue.Issue{{Level: issue.Warning, Cause: "the cluster DNS does not answer\nmore"}}},
+		{Kind: issue.KindApplications},
 	}
 	c := Cluster{Verdicts: list, Applications: list.Applications()}
 	var out strings.Builder

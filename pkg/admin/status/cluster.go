@@ -8,11 +8,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
@@ -46,13 +46,13 @@ type Cluster struct {
 	// Updates is empty while they are not set up.
 	Updates updates.Summary `json:"updates,omitzero"`
 	// Applications is nil on agents, and without the API.
-	Applications *verdict.Applications `json:"applications,omitempty"`
+	Applications *issue.Applications `json:"applications,omitempty"`
 	// Floating says which machine has each floating address.
 	Floating []floating.Status `json:"floatingAddresses,omitempty"`
 	// Hostname is the name of this machine if it was renamed after its node was registered.
 	Hostname string `json:"hostname,omitempty"`
 	// Verdicts are what the summary shows.
-	Verdicts verdict.List `json:"-"`
+	Verdicts issue.Verdicts `json:"-"`
 	// Alerts is whether a webhook or a heartbeat is set. It is nil if this machine does not know.
 	Alerts *bool `json:"alerts,omitempty"`
 
@@ -199,7 +199,7 @@ func (c *Cluster) findOrAdd(name string, missing Node) *Node {
 
 // markDown marks the servers that do not respond, and adds those without a node. A Node becomes
 // unreachable only 40 seconds after its server.
-func (c *Cluster) markDown(machines evidence.Machines) {
+func (c *Cluster) markDown(machines observe.Machines) {
 	for _, m := range machines.List {
 		if m.Unreachable {
 			c.findOrAdd(m.Name, Node{Name: m.Name, Server: true}).setDown("unreachable")

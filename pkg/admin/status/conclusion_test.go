@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -19,15 +19,15 @@ import (
 )
 
 // twoServers returns the evidence of the server a, in a cluster without problems.
-func twoServers() evidence.Evidence {
-	e := evidence.Evidence{Now: noon, Server: true, Status: &localapi.Status{Version: "v1.37.2+kelp1"}}
+func twoServers() observe.Evidence {
+	e := observe.Evidence{Now: noon, Server: true, Status: &localapi.Status{Version: "v1.37.2+kelp1"}}
 	e.Config.Node.Name = "a"
 	e.Cluster.Nodes = []corev1.Node{node("a", true, corev1.ConditionTrue), node("b", true, corev1.ConditionTrue)}
-	e.Machines.List = []evidence.Machine{{Name: "a", Server: true}, {Name: "b", Server: true}}
+	e.Machines.List = []observe.Machine{{Name: "a", Server: true}, {Name: "b", Server: true}}
 	return e
 }
 
-func printed(t *testing.T, e evidence.Evidence) string {
+func printed(t *testing.T, e observe.Evidence) string {
 	t.Helper()
 	var out strings.Builder
 	if err := Of(e).Print(&out, noon); err != nil {
@@ -38,26 +38,26 @@ func printed(t *testing.T, e evidence.Evidence) string {
 
 func TestLastLineIsTrueOfTheCluster(t *testing.T) {
 	t.Parallel()
-	reports := func(code health.Code, object string) func(*evidence.Evidence) {
-		return func(e *evidence.Evidence) {
+	reports := func(code health.Code, object string) func(*observe.Evidence) {
+		return func(e *observe.Evidence) {
 			e.Machines.List[1].Report.Problems = []health.Problem{{Code: code, Object: object, Severity: health.Warning}}
 		}
 	}
-	for want, change := range map[string]func(*evidence.Evidence){
-		"all is well": func(*evidence.Evidence) {},
-		"no problems found; 1 workload not ready yet": func(e *evidence.Evidence) {
+	for want, change := range map[string]func(*observe.Evidence){
+		"all is well": func(*observe.Evidence) {},
+		"no problems found; 1 workload not ready yet": func(e *observe.Evidence) {
 			e.Cluster.Deployments = []appsv1.Deployment{{Status: appsv1.DeploymentStatus{Replicas: 1}}}
 		},
-		"needs attention: 1 node not ready; run kelp doctor":      func(e *evidence.Evidence) { e.Failover.Silent = map[string]bool{"b": true} },
+		"needs attention: 1 node not ready; run kelp doctor":      func(e *observe.Evidence) { e.Failover.Silent = map[string]bool{"b": true} },
 		"needs attention: 1 node with problems; run":              reports(health.DatastoreDiskLow, "datastore"),
 		"needs attention: snapshots are overdue; run":             reports(health.SnapshotOverdue, "snapshot-schedule"),
 		"needs attention: 1 volume with standby problems; run":    reports(health.StandbyMissing, "shop/data"),
-		"could not check 1 node; run kelp doctor":                 func(e *evidence.Evidence) { e.Machines.List[1].Err = "timeout" },
-		"could not check 1 node, the list of machines; run":       func(e *evidence.Evidence) { e.Machines = evidence.Machines{Err: "timeout"} },
-		"could not check the applications; run kelp doctor":       func(e *evidence.Evidence) { e.Cluster.Errs = map[string]string{"jobs": "timeout"} },
-		"could not check the backups of volumes; run kelp doctor": func(e *evidence.Evidence) { e.Volumes.Err = "timeout" },
-		"this agent works; for the cluster":                       func(e *evidence.Evidence) { e.Server = false },
-		"needs attention: 1 of 2 servers do not respond": func(e *evidence.Evidence) {
+		"could not check 1 node; run kelp doctor":                 func(e *observe.Evidence) { e.Machines.List[1].Err = "timeout" },
+		"could not check 1 node, the list of machines; run":       func(e *observe.Evidence) { e.Machines = observe.Machines{Err: "timeout"} },
+		"could not check the applications; run kelp doctor":       func(e *observe.Evidence) { e.Cluster.Errs = map[string]string{"jobs": "timeout"} },
+		"could not check the backups of volumes; run kelp doctor": func(e *observe.Evidence) { e.Volumes.Err = "timeout" },
+		"this agent works; for the cluster":                       func(e *observe.Evidence) { e.Server = false },
+		"needs attention: 1 of 2 servers do not respond": func(e *observe.Evidence) {
 			e.API.Err = "timeout"
 			e.Machines.List[1].Unreachable = true
 		},

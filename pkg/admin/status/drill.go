@@ -12,7 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
 	"github.com/kelp-project/kelp/pkg/internal/printable"

@@ -7,12 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -34,31 +33,31 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 		stored  Stored
 		trash   Trash
 		planned updates.Summary
-		host    []finding.Finding
+		host    []issue.Issue
 		noSheet bool
 		running sync.WaitGroup
 	)
 	noAPI := apiProblem(machine.Components)
 	server, _ := bundle.Installed(cfg.Paths()) // the evidence has this error
-	running.Go(func() { host = evidence.ObserveHost(limited, cfg) })
+	running.Go(func() { host = observe.ObserveHost(limited, cfg) })
 	if server {
 		running.Go(func() { drill = getDrill(limited, cfg, noAPI) })
 	}
 	if server && noAPI == "" {
 		running.Go(func() { stored = getStored(limited, cfg) })
-		running.Go(func() { noSheet = evidence.ObserveSheet(limited, cfg) })
+		running.Go(func() { noSheet = observe.ObserveSheet(limited, cfg) })
 		running.Go(func() { trash = getTrash(limited, cfg) })
 		running.Go(func() { planned = getUpdates(limited, cfg) })
 	}
-	e := judge.Collect(ctx, cfg, evidence.Scope{Timeout: timeout, NoAPI: noAPI})
+	e := judge.Collect(ctx, cfg, observe.Scope{Timeout: timeout, NoAPI: noAPI})
 	e.Status = &machine
-	e.Certificates, e.CertificatesErr = evidence.ListCertificates(cfg, server)
+	e.Certificates, e.CertificatesErr = observe.ListCertificates(cfg, server)
 	e.MeasureStandbys(ctx)
 	running.Wait()
 	e.Host = host
 	e.LacksSheet = noSheet
 	if !server { // a server has asked its own process for these
-		e.Machines.List = []evidence.Machine{{Name: cfg.Node.Name, Report: evidence.Report{Problems: nodes.SurveyProcess(e)}}}
+		e.Machines.List = []observe.Machine{{Name: cfg.Node.Name, Report: observe.Report{Problems: nodes.SurveyProcess(e)}}}
 	}
 	c := Of(e)
 	c.addUsage(ctx, cfg)
@@ -78,12 +77,12 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 
 // GetNodes is like Get, but returns only the machines.
 func GetNodes(ctx context.Context, cfg config.Config) Cluster {
-	e := evidence.CollectSummary(ctx, cfg, evidence.Scope{Timeout: timeout, OnlyMachines: true})
+	e := observe.CollectSummary(ctx, cfg, observe.Scope{Timeout: timeout, OnlyMachines: true})
 	return machinesOf(e, nodes.Judge(e))
 }
 
 // Of returns the summary of the evidence and its verdicts.
-func Of(e evidence.Evidence) Cluster {
+func Of(e observe.Evidence) Cluster {
 	c := machinesOf(e, judge.All(e))
 	c.Applications = c.Verdicts.Applications()
 	c.Certificate = nextExpiry(e.Certificates, e.Now)
@@ -104,7 +103,7 @@ func Of(e evidence.Evidence) Cluster {
 	return c
 }
 
-func machinesOf(e evidence.Evidence, verdicts verdict.List) Cluster {
+func machinesOf(e observe.Evidence, verdicts issue.Verdicts) Cluster {
 	c := Cluster{Problem: whyIncomplete(e), Datastore: Datastore{Kind: e.Datastore.Kind, Problem: e.Datastore.Err}, Verdicts: verdicts, agent: !e.Server}
 	c.add(e.Cluster, e.Datastore.Members)
 	c.markDown(e.Machines)
@@ -142,7 +141,7 @@ func apiProblem(components []supervisor.Status) string {
 }
 
 // whyIncomplete returns what the summary lacks, or "".
-func whyIncomplete(e evidence.Evidence) string {
+func whyIncomplete(e observe.Evidence) string {
 	if e.API.Err != "" {
 		return e.API.Err
 	}

@@ -3,7 +3,7 @@ package status
 import (
 	"slices"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -14,7 +14,7 @@ func (c Cluster) ownProblems(name string, listed []health.Problem) Node {
 		for _, f := range v.Findings {
 			isSame := func(p health.Problem) bool { return p.Code == f.Code && p.Object == f.Object }
 			if f.Reporter == name && slices.ContainsFunc(listed, isSame) {
-				own.addFinding(f, evidence.Report{})
+				own.addFinding(f, observe.Report{})
 			}
 		}
 	}

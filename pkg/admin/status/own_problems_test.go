@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -17,9 +17,9 @@ func TestScreenHasEachProblemOnce(t *testing.T) {
 	e.Status.Problems = []health.Problem{
 		full,
 		{Code: health.DiskLow, Object: "/run", Component: "disks", Cause: "few inodes", Severity: health.Warning},
-		{Code: verdict.CheckFailed, Object: "/mnt", Component: "disks", Cause: "no answer", Severity: health.Warning},
+		{Code: issue.CheckFailed, Object: "/mnt", Component: "disks", Cause: "no answer", Severity: health.Warning},
 	}
-	e.Machines.List[0].Report.Problems = []health.Problem{{Code: verdict.CertificateExpiring, Object: "admin", Cause: "has expired"}}
+	e.Machines.List[0].Report.Problems = []health.Problem{{Code: issue.CertificateExpiring, Object: "admin", Cause: "has expired"}}
 	e.Machines.List[1].Report.Problems = []health.Problem{full}
 	c := Of(e)
 	var out strings.Builder

@@ -7,11 +7,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
+	workloadverdicts "github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/internal/wording"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	workloadverdicts "github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -21,15 +20,15 @@ const maxProblems = 10
 
 // addFindings gives each machine the findings of its verdict, and all that it has reported. One without
 // a Node gets a row for them.
-func (c *Cluster) addFindings(machines evidence.Machines) {
+func (c *Cluster) addFindings(machines observe.Machines) {
 	if len(c.Nodes) == 0 {
 		return // nothing claims that they are ready
 	}
 	for _, v := range c.Verdicts {
 		for _, f := range v.Findings {
 			name := f.Reporter
-			isInTable := f.Code == verdict.NodeLost || f.Subject == finding.SubjectDatastore
-			if v.Category == verdict.Machine && !isInTable {
+			isInTable := f.Code == issue.NodeLost || f.Subject == issue.SubjectDatastore
+			if v.Category == issue.Machine && !isInTable {
 				name = v.Name
 			}
 			if name != "" {
@@ -41,7 +40,7 @@ func (c *Cluster) addFindings(machines evidence.Machines) {
 	c.sortNodes()
 }
 
-func (n *Node) addFinding(f finding.Finding, r evidence.Report) {
+func (n *Node) addFinding(f issue.Issue, r observe.Report) {
 	if f.Code == health.VolumeRecreated { // the application lacks its data until somebody acts
 		f.Cause = strings.Join(append([]string{f.Cause}, f.Next...), "; ")
 	}
@@ -61,9 +60,9 @@ func (n *Node) addFinding(f finding.Finding, r evidence.Report) {
 	repeatsPending := len(r.Pending) > 0 && ofComponent
 	switch {
 	case repeatsPending:
-	case f.Level == finding.Unknown:
+	case f.Level == issue.Unknown:
 		n.Unchecked = append(n.Unchecked, text)
-	case f.Level == finding.Warning && f.Code != "":
+	case f.Level == issue.Warning && f.Code != "":
 		n.Warnings = append(n.Warnings, text)
 	default:
 		n.Problems = append(n.Problems, text)
@@ -100,7 +99,7 @@ func printOwnProblems(t printable.Table, problems []health.Problem, now time.Tim
 // and with the first problem of each part of the cluster, such as its DNS.
 func (c Cluster) printProblems(t printable.Table) {
 	var rows [][]string
-	add := func(level finding.Level, of func(Node) []string) {
+	add := func(level issue.Level, of func(Node) []string) {
 		for _, n := range c.Nodes {
 			texts := of(n)
 			if len(texts) == 0 {
@@ -113,20 +112,20 @@ func (c Cluster) printProblems(t printable.Table) {
 			rows = append(rows, []string{string(level), text})
 		}
 	}
-	add(finding.Problem, func(n Node) []string { return n.Problems })
+	add(issue.Problem, func(n Node) []string { return n.Problems })
 	for _, v := range c.Verdicts {
-		if v.Kind == verdict.KindCheck && len(v.Findings) > 0 && v.Findings[0].NeedsAttention() {
+		if v.Kind == issue.KindCheck && len(v.Findings) > 0 && v.Findings[0].NeedsAttention() {
 			first, _, _ := strings.Cut(strings.TrimPrefix(v.Findings[0].Line(), ": "), "\n")
 			rows = append(rows, []string{string(v.Findings[0].Level), first})
 		}
 	}
-	for _, v := range c.Verdicts.Of(verdict.Workload) { // kelp itself holds these, so it says why
+	for _, v := range c.Verdicts.Of(issue.Workload) { // kelp itself holds these, so it says why
 		if len(v.Findings) > 0 && strings.Contains(v.Findings[0].Cause, workloadverdicts.WaitsForWriter) {
 			rows = append(rows, []string{string(v.Findings[0].Level), v.Findings[0].Cause})
 		}
 	}
-	add(finding.Warning, func(n Node) []string { return n.Warnings })
-	add(finding.Unknown, func(n Node) []string { return n.Unchecked })
+	add(issue.Warning, func(n Node) []string { return n.Warnings })
+	add(issue.Unknown, func(n Node) []string { return n.Unchecked })
 	for _, row := range rows[:min(len(rows), maxProblems)] {
 		t.Row(row...)
 	}

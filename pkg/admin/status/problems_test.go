@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -27,14 +27,14 @@ func TestMachineWithProblemsIsNotAllReady(t *testing.T) {
 	t.Parallel()
 	retried := supervisor.Status{Name: "kubelet", State: supervisor.Starting, LastError: "not started yet", Failure: "port 10250 is in use\nmore"}
 	waiting := supervisor.Status{Name: "node-labels", State: supervisor.Waiting, WaitingFor: []string{"kubelet"}}
-	components := func(list ...supervisor.Status) evidence.Report {
-		return evidence.ReportOf(supervisor.Snapshot{Components: list}, noon)
+	components := func(list ...supervisor.Status) observe.Report {
+		return observe.ReportOf(supervisor.Snapshot{Components: list}, noon)
 	}
 	full := health.Problem{Code: health.DiskFull, Object: "/data", Cause: "no space"}
-	for want, m := range map[string]evidence.Machine{
+	for want, m := range map[string]observe.Machine{
 		"problem b: kubelet starting: retrying after: port 10250 is in use NODE": {Name: "b", Report: components(waiting, retried)},
 		"problem b: node-labels waiting: waiting for kubelet":                    {Name: "b", Report: components(waiting)},
-		"problem /data on b: no space [disk-full] (and 1 more)":                  {Name: "b", Report: evidence.Report{Problems: []health.Problem{full, full}}},
+		"problem /data on b: no space [disk-full] (and 1 more)":                  {Name: "b", Report: observe.Report{Problems: []health.Problem{full, full}}},
 		"problem no-node: kubelet starting":                                      {Name: "no-node", Server: true, Report: components(retried)},
 		"unknown b: it gave no report: timeout":                                  {Name: "b", Err: "timeout"},
 	} {

@@ -13,8 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -181,17 +181,17 @@ func TestServerThatIsDownIsNotReady(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		member voters.Member
-		down   []evidence.Machine
+		down   []observe.Machine
 		want   string
 	}{
-		"healthy":         {voters.Member{Name: "server-2"}, []evidence.Machine{{Name: "server-2", Unreachable: false}}, "2 servers, 0 agents, all ready"},
+		"healthy":         {voters.Member{Name: "server-2"}, []observe.Machine{{Name: "server-2", Unreachable: false}}, "2 servers, 0 agents, all ready"},
 		"etcd is down":    {voters.Member{Name: "server-2", Problem: "unreachable"}, nil, "2 servers, 0 agents, 1 of 2 ready"},
-		"the API is down": {voters.Member{Name: "server-2"}, []evidence.Machine{{Name: "server-2", Unreachable: true}}, "2 servers, 0 agents, 1 of 2 ready"},
-		"without a node":  {voters.Member{Name: "server-2"}, []evidence.Machine{{Name: "server-3", Unreachable: true}}, "3 servers, 0 agents, 2 of 3 ready"},
+		"the API is down": {voters.Member{Name: "server-2"}, []observe.Machine{{Name: "server-2", Unreachable: true}}, "2 servers, 0 agents, 1 of 2 ready"},
+		"without a node":  {voters.Member{Name: "server-2"}, []observe.Machine{{Name: "server-3", Unreachable: true}}, "3 servers, 0 agents, 2 of 3 ready"},
 	} {
 		var cluster Cluster
 		cluster.add(objects.Cluster{Nodes: []corev1.Node{node("server-1", true, corev1.ConditionTrue), node("server-2", true, corev1.ConditionTrue)}}, []voters.Member{c.member})
-		cluster.markDown(evidence.Machines{List: c.down})
+		cluster.markDown(observe.Machines{List: c.down})
 		if got := cluster.counts(); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -10,9 +10,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -26,7 +26,7 @@ func (c Cluster) Print(w io.Writer, now time.Time) error {
 	c.Drill.printSummary(t, now)
 	c.printOwned(t, now)
 	c.printAlerts(t)
-	if i := slices.IndexFunc(c.Verdicts, func(v verdict.Verdict) bool { return v.Kind == judge.KindQuorum }); i >= 0 {
+	if i := slices.IndexFunc(c.Verdicts, func(v issue.Verdict) bool { return v.Kind == judge.KindQuorum }); i >= 0 {
 		t.Row("cluster", c.Verdicts[i].Summary)
 	} else if len(c.Nodes) > 0 {
 		t.Row("cluster", c.counts())
@@ -91,9 +91,9 @@ func (c Cluster) counts() string {
 		state += fmt.Sprintf(", %d not checked", unchecked)
 	}
 	if servers == 0 { // an agent does not see them
-		return verdict.Count(len(c.Nodes), "agent") + ", " + state
+		return issue.Count(len(c.Nodes), "agent") + ", " + state
 	}
-	return strings.Join([]string{verdict.Count(servers, "server"), verdict.Count(len(c.Nodes)-servers, "agent"), state}, ", ")
+	return strings.Join([]string{issue.Count(servers, "server"), issue.Count(len(c.Nodes)-servers, "agent"), state}, ", ")
 }
 
 func (d Datastore) line() string {
@@ -105,9 +105,9 @@ func (d Datastore) line() string {
 		return text + ": " + d.Problem
 	}
 	if d.Kind == config.DatastoreEtcd {
-		text += ": " + verdict.Count(d.Voters, "voter")
+		text += ": " + issue.Count(d.Voters, "voter")
 		if d.Learners > 0 {
-			text += ", " + verdict.Count(d.Learners, "learner")
+			text += ", " + issue.Count(d.Learners, "learner")
 		}
 		text += fmt.Sprintf(", leader %s, %s", cmp.Or(d.Leader, "unknown"), printable.Size(d.Size))
 	}
@@ -188,7 +188,7 @@ func PrintMachine(w io.Writer, st localapi.Status, all bool, now time.Time) erro
 		if c.Once && c.State == supervisor.Ready {
 			state = "done"
 		}
-		t.Row(c.Name, state, duration.HumanDuration(now.Sub(c.Since)), readyAfter, evidence.ComponentMessage(c))
+		t.Row(c.Name, state, duration.HumanDuration(now.Sub(c.Since)), readyAfter, observe.ComponentMessage(c))
 	}
 	printOwnProblems(t, st.Problems, now)
 	return t.Flush()

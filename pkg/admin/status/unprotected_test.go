@@ -8,8 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -18,7 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
-func withDefaults(list ...volumelist.Status) evidence.Evidence {
+func withDefaults(list ...volumelist.Status) observe.Evidence {
 	e := twoServers()
 	e.Config.Snapshots = config.Default().Snapshots
 	e.Status.Started = noon

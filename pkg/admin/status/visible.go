@@ -4,26 +4,26 @@ import (
 	"io"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
 // Partial is the status for a user who may not run kelp status on a server.
 type Partial struct {
-	Workloads *verdict.Tally `json:"workloads,omitempty"`
-	Unchecked []string       `json:"unchecked"`
-	Cluster   Cluster        `json:"cluster"` // has only nodes
+	Workloads *issue.Tally `json:"workloads,omitempty"`
+	Unchecked []string     `json:"unchecked"`
+	Cluster   Cluster      `json:"cluster"` // has only nodes
 }
 
 // PartialOf summarizes the objects that a user can read.
-func PartialOf(v evidence.Visible) Partial {
+func PartialOf(v observe.Visible) Partial {
 	p := Partial{Workloads: judge.VisibleWorkloads(v), Unchecked: v.Unchecked(), Cluster: Cluster{Problem: "this shows only the objects that your kubeconfig may list"}}
 	p.Cluster.add(v.Cluster, nil)
 	p.Cluster.Verdicts = nodes.Judge(v.Evidence)
-	p.Cluster.addFindings(evidence.Machines{})
+	p.Cluster.addFindings(observe.Machines{})
 	return p
 }
 

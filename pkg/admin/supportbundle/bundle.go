@@ -18,8 +18,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -41,7 +41,7 @@ type bundle struct {
 }
 
 // Write writes a support bundle with mode 0600. The path must end with .tar.gz or .tar.zst.
-func Write(ctx context.Context, path string, e evidence.Evidence, extra Extra) error {
+func Write(ctx context.Context, path string, e observe.Evidence, extra Extra) error {
 	if _, err := compressor(io.Discard, path); err != nil {
 		return err
 	}
@@ -69,9 +69,9 @@ type source struct {
 	secrets []string
 }
 
-func write(ctx context.Context, path string, e evidence.Evidence, extra Extra, from source) error {
+func write(ctx context.Context, path string, e observe.Evidence, extra Extra, from source) error {
 	e.Cluster = shareable(e.Cluster) // first, because the report quotes the objects
-	e.PodFiles = evidence.PodFiles{} // it has the names of the files of applications
+	e.PodFiles = observe.PodFiles{}  // it has the names of the files of applications
 	var archive bytes.Buffer
 	compressed, err := compressor(&archive, path)
 	if err != nil {
@@ -132,7 +132,7 @@ func (b *bundle) addJSON(name string, v any) {
 }
 
 // addEvidence adds the report and the evidence.
-func (b *bundle) addEvidence(e evidence.Evidence) {
+func (b *bundle) addEvidence(e observe.Evidence) {
 	r := doctor.Diagnose(e)
 	var text bytes.Buffer
 	if err := r.Print(&text); err != nil {
@@ -169,7 +169,7 @@ const (
 
 // addPodLogs adds the logs of the pods in kube-system, and of the gateway unless they contain the
 // requests of users.
-func (b *bundle) addPodLogs(ctx context.Context, client objects.Client, e evidence.Evidence) {
+func (b *bundle) addPodLogs(ctx context.Context, client objects.Client, e observe.Evidence) {
 	lines, size := int64(maxLogLines), int64(maxLogBytes)
 	for _, p := range e.Cluster.Pods {
 		if p.Namespace != metav1.NamespaceSystem && (p.Namespace != routing.Namespace || e.Config.Gateway.AccessLog) {

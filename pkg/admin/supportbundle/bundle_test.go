@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/pki"
@@ -27,11 +27,11 @@ import (
 )
 
 // testEvidence returns the evidence of a server with one pod.
-func testEvidence(pod corev1.Pod) evidence.Evidence {
+func testEvidence(pod corev1.Pod) observe.Evidence {
 	cfg := config.Default()
 	cfg.Node.Name = "main"
-	return evidence.Evidence{
-		Now: time.Now(), Config: cfg, Server: true, API: evidence.API{URL: "https://127.0.0.1:1"}, Certificates: []pki.Status{{Name: "kubelet"}},
+	return observe.Evidence{
+		Now: time.Now(), Config: cfg, Server: true, API: observe.API{URL: "https://127.0.0.1:1"}, Certificates: []pki.Status{{Name: "kubelet"}},
 		Status:  &localapi.Status{Snapshot: supervisor.Snapshot{Components: []supervisor.Status{{Name: names.Kubelet, State: supervisor.Ready}}}},
 		Cluster: objects.Cluster{Pods: []corev1.Pod{pod}},
 	}
@@ -138,7 +138,7 @@ func TestBundleContainsNoSecrets(t *testing.T) {
 	pod.Spec.Containers[0].Args = []string{"--db-password=" + s.argument, s.log()}
 	e := testEvidence(pod)
 	e.Config = s.writeFiles(t)
-	e.API = evidence.API{URL: "https://127.0.0.1:1", Err: s.log()}
+	e.API = observe.API{URL: "https://127.0.0.1:1", Err: s.log()}
 	e.Cluster.Events = []corev1.Event{event("Pod", "Failed", s.log())}
 	e.Cluster.Errs = map[string]string{"x": s.log()}
 	e.Unit.Exit.Cause = s.log()

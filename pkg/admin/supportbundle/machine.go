@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/child"
 )
@@ -25,7 +25,7 @@ const (
 )
 
 // addMachine adds files of the kernel and the output of diagnostic commands.
-func (b *bundle) addMachine(ctx context.Context, e evidence.Evidence, kelp string) {
+func (b *bundle) addMachine(ctx context.Context, e observe.Evidence, kelp string) {
 	for _, path := range []string{"/etc/os-release", "/proc/version", "/proc/cmdline", "/proc/meminfo", "/proc/loadavg", "/proc/self/mountinfo", "/proc/sys/fs/file-nr"} {
 		text, err := os.ReadFile(path)
 		if err != nil {
@@ -40,7 +40,7 @@ func (b *bundle) addMachine(ctx context.Context, e evidence.Evidence, kelp strin
 
 // commands returns the diagnostic commands by name. ps does not list arguments, which may contain
 // passwords.
-func commands(e evidence.Evidence, kelp string) map[string][]string {
+func commands(e observe.Evidence, kelp string) map[string][]string {
 	list := map[string][]string{
 		"disk":       {"df", "-hT"},
 		"inodes":     {"df", "-i"},

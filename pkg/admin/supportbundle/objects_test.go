@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/doctor"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -24,38 +24,38 @@ import (
 func TestBundleContainsNoPasswordsFromPods(t *testing.T) {
 	t.Parallel()
 	const password = "hunter2hunter2"
-	for where, put := range map[string]func(*corev1.Pod, *evidence.Evidence){
-		"arguments": func(p *corev1.Pod, _ *evidence.Evidence) {
+	for where, put := range map[string]func(*corev1.Pod, *observe.Evidence){
+		"arguments": func(p *corev1.Pod, _ *observe.Evidence) {
 			p.Spec.Containers[0].Args = []string{"--requirepass", password}
 		},
-		"command": func(p *corev1.Pod, _ *evidence.Evidence) {
+		"command": func(p *corev1.Pod, _ *observe.Evidence) {
 			p.Spec.Containers[0].Command = []string{"sh", "-c", "serve " + password}
 		},
-		"init container": func(p *corev1.Pod, _ *evidence.Evidence) {
+		"init container": func(p *corev1.Pod, _ *observe.Evidence) {
 			p.Spec.InitContainers = []corev1.Container{{Args: []string{password}}}
 		},
-		"environment": func(p *corev1.Pod, _ *evidence.Evidence) {
+		"environment": func(p *corev1.Pod, _ *observe.Evidence) {
 			p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "A", Value: password}}
 		},
-		"annotation": func(p *corev1.Pod, _ *evidence.Evidence) {
+		"annotation": func(p *corev1.Pod, _ *observe.Evidence) {
 			p.Annotations = map[string]string{"example.test/dsn": password}
 		},
-		"probe header": func(p *corev1.Pod, _ *evidence.Evidence) {
+		"probe header": func(p *corev1.Pod, _ *observe.Evidence) {
 			p.Spec.Containers[0].LivenessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{HTTPHeaders: []corev1.HTTPHeader{{Name: "X-Key", Value: password}}}}}
 		},
-		"termination message": func(p *corev1.Pod, _ *evidence.Evidence) {
+		"termination message": func(p *corev1.Pod, _ *observe.Evidence) {
 			p.Status.ContainerStatuses[0].LastTerminationState.Terminated.Message = password
 		},
-		"runtime error": func(p *corev1.Pod, _ *evidence.Evidence) {
+		"runtime error": func(p *corev1.Pod, _ *observe.Evidence) {
 			p.Status.ContainerStatuses[0].State.Waiting = &corev1.ContainerStateWaiting{Reason: "RunContainerError", Message: `exec: "serve ` + password + `": not found`}
 		},
-		"event of a hook": func(_ *corev1.Pod, e *evidence.Evidence) {
+		"event of a hook": func(_ *corev1.Pod, e *observe.Evidence) {
 			e.Cluster.Events = []corev1.Event{event("Pod", "FailedPostStartHook", "Exec lifecycle hook ([sh "+password+"]) failed")}
 		},
-		"event of a controller": func(_ *corev1.Pod, e *evidence.Evidence) {
+		"event of a controller": func(_ *corev1.Pod, e *observe.Evidence) {
 			e.Cluster.Events = []corev1.Event{event("Job", "FailedCreate", "Invalid value: "+password)}
 		},
-		"deployment": func(p *corev1.Pod, e *evidence.Evidence) {
+		"deployment": func(p *corev1.Pod, e *observe.Evidence) {
 			p.Spec.Containers[0].Args = []string{password}
 			e.Cluster.Deployments = append(e.Cluster.Deployments, appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: corev1.PodTemplateSpec{Spec: p.Spec}}})
 		},
@@ -74,7 +74,7 @@ func TestBundleContainsNoPasswordsFromPods(t *testing.T) {
 }
 
 // writeBundle returns the files of a bundle by name.
-func writeBundle(t *testing.T, e evidence.Evidence) map[string]string {
+func writeBundle(t *testing.T, e observe.Evidence) map[string]string {
 	t.Helper()
 	archive := filepath.Join(t.TempDir(), "b.tar.gz")
 	if err := write(t.Context(), archive, e, Extra{}, source{}); err != nil {
@@ -193,7 +193,7 @@ func TestBundleCallsOnlyUnusedDirectoriesUnused(t *testing.T) {
 	volumedir.Place(&pv, "main", used)
 	e := testEvidence(corev1.Pod{})
 	e.Cluster.Volumes = []corev1.PersistentVolume{pv}
-	e.Storage = []evidence.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/storage", Volumes: []volumedir.Volume{
+	e.Storage = []observe.Storage{{Node: "main", Inventory: volumedir.Inventory{Dir: "/storage", Volumes: []volumedir.Volume{
 		{Path: used, State: volumedir.Present}, {Path: unused, State: volumedir.Present},
 	}}}}
 	e.Cluster = shareable(e.Cluster)

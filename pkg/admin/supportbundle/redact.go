@@ -15,7 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/backup/s3keys"
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/config"

@@ -8,8 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/finding"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 )
 
@@ -57,14 +56,14 @@ func (c *judgedCluster) checkWell(ctx context.Context) error {
 func (c *judgedCluster) checkStatus(output []byte) error {
 	var status struct {
 		Cluster struct {
-			Applications verdict.Applications `json:"applications"`
+			Applications issue.Applications `json:"applications"`
 		} `json:"cluster"`
 	}
 	if err := json.Unmarshal(output, &status); err != nil {
 		return fmt.Errorf("parse status: %w", err)
 	}
 	found := status.Cluster.Applications
-	for _, tally := range []verdict.Tally{found.Sites, found.Workloads, found.Claims} {
+	for _, tally := range []issue.Tally{found.Sites, found.Workloads, found.Claims} {
 		if tally.Total != c.sites || len(tally.NotReady) > 0 || found.Problems > 0 {
 			return fmt.Errorf("want %d ready sites, workloads and claims without problems, but the status has %+v", c.sites, found)
 		}
@@ -75,15 +74,15 @@ func (c *judgedCluster) checkStatus(output []byte) error {
 // checkDoctor returns nil if the doctor has finished, and has found no problem. Test hosts always get warnings.
 func checkDoctor(output []byte) error {
 	var report struct {
-		Findings []finding.Finding `json:"answers"`
-		Concerns string            `json:"concerns"`
-		Partial  bool              `json:"partial"`
+		Findings []issue.Issue `json:"answers"`
+		Concerns string        `json:"concerns"`
+		Partial  bool          `json:"partial"`
 	}
 	if err := json.Unmarshal(output, &report); err != nil {
 		return fmt.Errorf("parse report of the doctor: %w", err)
 	}
 	for _, f := range report.Findings {
-		if f.Level == finding.Problem {
+		if f.Level == issue.Problem {
 			return fmt.Errorf("the doctor reports a problem: %s", f.Line())
 		}
 	}

@@ -11,7 +11,7 @@ var applications = []Claim{
 		Packages: []string{"pkg/addons/servicelb", "pkg/gateway/ingress"},
 		Files:    []string{"tests/cmd/web/peer.go", "tests/stand-ins/postgres"},
 	},
-	{Name: "TestRepositoryIsAppliedAndPruned", Packages: []string{"pkg/admin/verdict/addons", "pkg/admin/verdict/references"}},
+	{Name: "TestRepositoryIsAppliedAndPruned", Packages: []string{"pkg/admin/checks/addons", "pkg/admin/observe/references"}},
 	{Name: "TestManifestsConverge", Packages: []string{"pkg/addons/manifests", "pkg/internal/watch"}},
 	{Name: "TestManifestsKeepBoundClaims", Packages: []string{"pkg/addons/manifests"}},
 	{Name: "TestManifestsChangeWhileKelpIsStopped", Packages: []string{"pkg/addons/manifests"}},

@@ -15,7 +15,7 @@ var backups = []Claim{
 		Packages: []string{"pkg/backup/save", "pkg/backup/store"},
 		Files:    []string{"scripts/modules/versitygw"},
 	},
-	{Name: "TestVolumesAreBackedUpByDefault", Packages: []string{"pkg/backup/save", "pkg/admin/verdict/backups", "pkg/volumes/volumelist"}},
+	{Name: "TestVolumesAreBackedUpByDefault", Packages: []string{"pkg/backup/save", "pkg/admin/checks/backups", "pkg/volumes/volumelist"}},
 	{Name: "TestReleaseBeginsToUploadVolumes", Files: []string{"pkg/server/rehearse_volumes.go", "pkg/process/parent.go"}, Command: "make test-upgrades"},
 	{Name: "TestBackupSetup", Packages: []string{"pkg/backup/setup", "pkg/backup/s3keys"}},
 	{Name: "TestBackupSetupOfSeveralServers", Packages: []string{"pkg/backup/setup"}},

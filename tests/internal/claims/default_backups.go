@@ -4,7 +4,7 @@ package claims
 var defaultBackups = []Claim{
 	{
 		Name:     "TestDroppedTableComesBackWithoutSetup",
-		Packages: []string{"pkg/backup/save", "pkg/node/payload", "pkg/volumes/restic", "pkg/admin/verdict/backups"},
+		Packages: []string{"pkg/backup/save", "pkg/node/payload", "pkg/volumes/restic", "pkg/admin/checks/backups"},
 		Files:    []string{"scripts/restic", "tests/stand-ins/postgres", "tests/internal/scenario/postgres.go"},
 	},
 	{

@@ -9,7 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -39,14 +39,14 @@ func subjectOf(a alerts.Entry) record.Key {
 	switch slashes := strings.Count(a.Object, "/"); {
 	case a.Node != "":
 		k = record.Key{Kind: period.KindNode, Name: a.Node}
-	case a.Code == verdict.NodeLost, a.Code == verdict.NodePressure, a.Code == verdict.EtcdMemberFailing, a.Code == health.DiskFilling:
+	case a.Code == issue.NodeLost, a.Code == issue.NodePressure, a.Code == issue.EtcdMemberFailing, a.Code == health.DiskFilling:
 		k.Kind = period.KindNode
 		k.Name = k.Node()
-	case a.Code == verdict.SiteDown:
+	case a.Code == issue.SiteDown:
 		k.Kind = period.KindSite
-	case a.Code == verdict.ServiceDown:
+	case a.Code == issue.ServiceDown:
 		k.Kind = period.KindService
-	case slices.Contains([]health.Code{verdict.WorkloadDown, verdict.WorkloadUnstable, verdict.RolloutStuck, verdict.JobFailed, verdict.CronJobFailing}, a.Code):
+	case slices.Contains([]health.Code{issue.WorkloadDown, issue.WorkloadUnstable, issue.RolloutStuck, issue.JobFailed, issue.CronJobFailing}, a.Code):
 		k.Kind = period.KindWorkload
 	case slashes == 1 && ofVolume:
 		k.Kind = period.KindClaim

@@ -18,8 +18,8 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/sample"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 	"github.com/kelp-project/kelp/pkg/host/disks"
@@ -77,7 +77,7 @@ func askGateways(ctx context.Context, c objects.Client, cluster objects.Cluster,
 	}
 	var adding sync.Mutex
 	answered := 0
-	gateways := evidence.ReadyGateways(cluster)
+	gateways := observe.ReadyGateways(cluster)
 	fanout.Ask(ctx, gateways, askTimeout, func(ctx context.Context, p *corev1.Pod) (any, error) {
 		request := c.Kube.CoreV1().RESTClient().Get().Namespace(p.Namespace).Resource("pods").Name(fmt.Sprintf("http:%s:%d", p.Name, routing.ManagementPort)).
 			SubResource("proxy").Suffix(visits.Path).Param(visits.Parameter, fmt.Sprint(record.MinuteOf(time.Now())-from))
@@ -131,8 +131,8 @@ func askKubelets(ctx context.Context, c objects.Client, nodes []corev1.Node) map
 	})
 }
 
-func (r *Recorder) askMeters(ctx context.Context, machines evidence.Machines) map[string][]disks.Reading {
-	servers, _ := evidence.OtherServers(r.Config().Paths()) // then they gave no report either
+func (r *Recorder) askMeters(ctx context.Context, machines observe.Machines) map[string][]disks.Reading {
+	servers, _ := observe.OtherServers(r.Config().Paths()) // then they gave no report either
 	var responding []string
 	for _, m := range machines.List {
 		if m.Err == "" {

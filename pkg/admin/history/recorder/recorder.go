@@ -14,7 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/sample"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/admin/history/trend"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -40,7 +40,7 @@ type Options struct {
 	Config  func() config.Config
 	Enabled *toggle.Switch
 	Alerts  *alerts.Sender
-	Tunnels evidence.Tunnels
+	Tunnels observe.Tunnels
 	Meter   *disks.Meter
 	// Documents has the state of updates, and the operations on volumes. It may be nil.
 	Documents *state.Store

@@ -14,7 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/admin/history/view"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/upgrade/updates"
 )
@@ -59,7 +59,7 @@ func (r *Recorder) describeUpdates(ctx context.Context) []string {
 // readAll is a record.Source. It needs no quorum.
 func (r *Recorder) readAll(ctx context.Context, s record.Selection) (extracts []record.Extract, missing []period.Missing) {
 	self := r.Config().Node.Name
-	others, err := evidence.OtherServers(r.Config().Paths())
+	others, err := observe.OtherServers(r.Config().Paths())
 	if err != nil {
 		missing = append(missing, period.Missing{Server: "other servers", Cause: err.Error()})
 	}
@@ -77,7 +77,7 @@ func (r *Recorder) readAll(ctx context.Context, s record.Selection) (extracts []
 	slices.Sort(servers)
 	for _, a := range fanout.Ask(ctx, servers, readTimeout, ask) {
 		if a.Err != nil {
-			missing = append(missing, period.Missing{Server: a.Machine, Cause: timeline.Text(evidence.RequestCause(a.Err.Error()))})
+			missing = append(missing, period.Missing{Server: a.Machine, Cause: timeline.Text(observe.RequestCause(a.Err.Error()))})
 		} else {
 			extracts = append(extracts, a.Value)
 		}

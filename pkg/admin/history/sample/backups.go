@@ -4,9 +4,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/backups"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 

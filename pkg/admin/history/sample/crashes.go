@@ -7,7 +7,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 // recentCrash is how long a crash keeps another with the same cause from being an event.
@@ -23,7 +23,7 @@ func (p *pass) addCrashes(o pod) {
 		}
 		e := period.Event{Time: last.FinishedAt.Time, Type: period.EventVerdict, Kind: period.KindWorkload, Name: o.workload.Name, Severity: period.Warning}
 		switch {
-		case evidence.EndedForMemory(last):
+		case observe.EndedForMemory(last):
 			e.Text = timeline.CrashPrefix + c.Name + " was killed for lack of memory"
 		case last.Reason == "Error" && p.things[o.workload].State == period.Failing: // a reboot ends containers, too
 			e.Text = fmt.Sprintf("%s%s has exited with status %d", timeline.CrashPrefix, c.Name, last.ExitCode)

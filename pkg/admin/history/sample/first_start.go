@@ -7,7 +7,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 // startPatience is how long a new site that does not work yet is recorded as starting instead of failing.
@@ -47,7 +47,7 @@ func (f firstStarts) waitingSince(k record.Key, now time.Time) (since time.Time,
 }
 
 // findFirstStarts notes the sites that had never worked when this minute began.
-func (p *pass) findFirstStarts(list verdict.List) {
+func (p *pass) findFirstStarts(list issue.Verdicts) {
 	next := firstStarts{areListed: true, worked: map[record.Key]bool{}, waiting: map[record.Key]time.Time{}}
 	if before := p.before.starts; len(p.Cluster.Errs) > 0 { // a site that this list lacks is not new in the next list
 		next.areListed = before.areListed
@@ -56,7 +56,7 @@ func (p *pass) findFirstStarts(list verdict.List) {
 		maps.Copy(next.worked, before.worked)
 		maps.Copy(next.waiting, before.waiting)
 	}
-	for _, v := range append(list.Of(verdict.Site), list.Of(verdict.Service)...) {
+	for _, v := range append(list.Of(issue.Site), list.Of(issue.Service)...) {
 		k := thingOf(v)
 		since, isWaiting := p.before.starts.waitingSince(k, p.Now)
 		if isWaiting {
@@ -80,7 +80,7 @@ func (p *pass) findFirstStarts(list verdict.List) {
 }
 
 // works reports whether a site works now, or has answered a request since the previous observation.
-func (p *pass) works(k record.Key, v verdict.Verdict) bool {
+func (p *pass) works(k record.Key, v issue.Verdict) bool {
 	for _, ofMinute := range p.Visits {
 		counts := ofMinute[k.Name]
 		if counts == nil {
@@ -92,7 +92,7 @@ func (p *pass) works(k record.Key, v verdict.Verdict) bool {
 			}
 		}
 	}
-	return v.State == verdict.Ready || v.State == verdict.Degraded
+	return v.State == issue.Ready || v.State == issue.Degraded
 }
 
 // recordedState returns the state of an object for the charts and the timeline. The verdict of a site is

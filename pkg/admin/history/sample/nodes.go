@@ -11,7 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
@@ -25,13 +25,13 @@ const (
 	maxLargest = 5
 )
 
-func (p *pass) addNodes(list verdict.List) {
+func (p *pass) addNodes(list issue.Verdicts) {
 	nodes := map[string]*corev1.Node{}
 	for i := range p.Cluster.Nodes {
 		nodes[p.Cluster.Nodes[i].Name] = &p.Cluster.Nodes[i]
 	}
 	claims := p.claimsByDirectory()
-	for _, v := range list.Of(verdict.Machine) {
+	for _, v := range list.Of(issue.Machine) {
 		n := period.Node{Thing: p.things[thingOf(v)]}
 		if o := nodes[v.Name]; o != nil {
 			n.Version = timeline.Name(o.Status.NodeInfo.KubeletVersion)

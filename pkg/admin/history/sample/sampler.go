@@ -9,8 +9,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/judge"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
 )
 
 // Sampler remembers the counters of the previous observation.
@@ -54,7 +54,7 @@ func (s *Sampler) Take(in Input) Result {
 	list := judge.All(in.Evidence)
 	p.Present.Now = &period.Now{Time: in.Now.UTC(), Conclusion: list.Conclusion(), Well: list.Concerns() == ""}
 	if in.API.Fault() != "" { // a server that is cut off knows nothing about the others
-		p.addVerdicts(list.Of(verdict.Cluster))
+		p.addVerdicts(list.Of(issue.Cluster))
 		p.showBackups(s.backups)
 		return p.Result
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/internal/objects"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
@@ -35,8 +35,8 @@ var (
 // cluster has a site, a pod and a volume on the node b, so many minutes after noon. No gateway runs.
 func cluster(minutes int) Input {
 	now := noon.Add(time.Duration(minutes) * time.Minute)
-	in := Input{Evidence: evidence.Evidence{Now: now, Server: true}, Minute: record.MinuteOf(now) - 1, Visits: Visits{}}
-	in.Machines.List = []evidence.Machine{{Name: "a", Server: true}, {Name: "b"}}
+	in := Input{Evidence: observe.Evidence{Now: now, Server: true}, Minute: record.MinuteOf(now) - 1, Visits: Visits{}}
+	in.Machines.List = []observe.Machine{{Name: "a", Server: true}, {Name: "b"}}
 	in.Cluster.Websites = []objects.Website{{Report: routing.Report{Kind: "Ingress", Namespace: "shop", Name: "web"}}}
 	in.Cluster.Pods = []corev1.Pod{{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web-0", UID: "1", OwnerReferences: []metav1.OwnerReference{{Kind: "StatefulSet", Name: "web", Controller: new(true)}}},

@@ -7,11 +7,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/sites"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 )
 
@@ -42,7 +42,7 @@ func (p *pass) addSites() {
 			}
 		}
 	}
-	gateways := evidence.ReadyGateways(p.Cluster)
+	gateways := observe.ReadyGateways(p.Cluster)
 	p.omitUnwatched(p.cells, p.Minute, gateways)
 	for _, late := range p.Samples {
 		p.omitUnwatched(late.Cells, late.Minute, gateways)

@@ -11,19 +11,19 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/verdict"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
-	"github.com/kelp-project/kelp/pkg/admin/verdict/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 // maxCores limits what a node can claim.
 const maxCores = 4096
 
-func (p *pass) addWorkloads(list verdict.List) {
-	for _, v := range list.Of(verdict.Workload) {
+func (p *pass) addWorkloads(list issue.Verdicts) {
+	for _, v := range list.Of(issue.Workload) {
 		p.Present.Workloads = append(p.Present.Workloads, period.Workload{Thing: p.things[thingOf(v)], System: v.System})
 	}
 	if p.Lacks("pods") { // the next list shows the restarts of this minute
@@ -32,7 +32,7 @@ func (p *pass) addWorkloads(list verdict.List) {
 	cronJobs := map[string]string{} // by Job
 	for i := range p.Cluster.Jobs {
 		j := &p.Cluster.Jobs[i]
-		if owner := evidence.ControllerOf(j); owner.Kind == "CronJob" {
+		if owner := observe.ControllerOf(j); owner.Kind == "CronJob" {
 			cronJobs["Job/"+j.Namespace+"/"+j.Name] = "CronJob/" + j.Namespace + "/" + owner.Name
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -44,7 +44,7 @@ func ComponentStatus(component string) string {
 }
 
 // Journal returns the command that shows the last log messages of kelp.
-func Journal(e evidence.Evidence) string {
+func Journal(e observe.Evidence) string {
 	if e.Unit.Name == "" {
 		return "check the log of kelp"
 	}
@@ -52,7 +52,7 @@ func Journal(e evidence.Evidence) string {
 }
 
 // ComponentLog returns the command that shows the last log messages of a component.
-func ComponentLog(e evidence.Evidence, component string) string {
+func ComponentLog(e observe.Evidence, component string) string {
 	if e.Unit.Name == "" {
 		return "check the log of kelp for " + component
 	}
@@ -60,16 +60,16 @@ func ComponentLog(e evidence.Evidence, component string) string {
 }
 
 // RestartServer returns the command that restarts a server.
-func RestartServer(e evidence.Evidence) string {
+func RestartServer(e observe.Evidence) string {
 	if !e.Server {
-		return "on a server: systemctl restart " + evidence.UnitName(true)
+		return "on a server: systemctl restart " + observe.UnitName(true)
 	}
 	return RestartKelp(e)
 }
 
 // RestartKelp returns the command that restarts kelp on this machine.
-func RestartKelp(e evidence.Evidence) string {
-	return "systemctl restart " + cmp.Or(e.Unit.Name, evidence.UnitName(e.Server))
+func RestartKelp(e observe.Evidence) string {
+	return "systemctl restart " + cmp.Or(e.Unit.Name, observe.UnitName(e.Server))
 }
 
 // DeclareLost returns the advice for a node whose machine may be gone.

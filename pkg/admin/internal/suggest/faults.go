@@ -3,13 +3,13 @@ package suggest
 import (
 	"path/filepath"
 
-	"github.com/kelp-project/kelp/pkg/admin/verdict/evidence"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // ForProblem returns what to do about a problem.
-func ForProblem(e evidence.Evidence, p health.Problem) []string {
+func ForProblem(e observe.Evidence, p health.Problem) []string {
 	next := RepairSteps(e, p.Code)
 	if next == nil && p.Remedy != "" {
 		return []string{p.Remedy}
@@ -18,7 +18,7 @@ func ForProblem(e evidence.Evidence, p health.Problem) []string {
 }
 
 // RepairSteps returns the commands for a fault of a disk or of the datastore, and nil for other codes.
-func RepairSteps(e evidence.Evidence, code health.Code) []string {
+func RepairSteps(e observe.Evidence, code health.Code) []string {
 	switch code {
 	case health.DiskFull:
 		df := []string{"df", "-h", e.Config.DataDir}
@@ -37,7 +37,7 @@ func RepairSteps(e evidence.Evidence, code health.Code) []string {
 }
 
 // datastoreDir returns the directory of the datastore, or "" if this machine has none.
-func datastoreDir(e evidence.Evidence) string {
+func datastoreDir(e observe.Evidence) string {
 	switch e.Datastore.Kind {
 	case config.DatastoreEtcd:
 		return e.Config.Paths().Etcd
@@ -48,7 +48,7 @@ func datastoreDir(e evidence.Evidence) string {
 }
 
 // replaceData returns how to replace damaged data: with that of other servers, or with a snapshot.
-func replaceData(e evidence.Evidence) []string {
+func replaceData(e observe.Evidence) []string {
 	if e.Datastore.Kind == config.DatastoreEtcd && len(e.Servers) > 0 {
 		dir := datastoreDir(e)
 		return []string{"move the damaged data away, and kelp gets it from the other servers: systemctl stop kelp; " +

@@ -1,2 +1,0 @@
-// Package storage names the data that nothing uses, and that only a person may delete.
-package storage

@@ -1,0 +1,78 @@
+package changes
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/apis"
+)
+
+// sourceOf returns where Flux, Argo CD, the manifests directory or Helm takes an object from, or "". Such a
+// tool would apply a change again that is reverted only in the cluster.
+func (g *graph) sourceOf(n *node) string {
+	labels := n.GetLabels()
+	annotations := n.GetAnnotations()
+	application, _, _ := strings.Cut(annotations["argocd.argoproj.io/tracking-id"], ":")
+	release := annotations["meta.helm.sh/release-name"]
+	switch {
+	case labels["helm.toolkit.fluxcd.io/name"] != "":
+		return "the source of Flux's HelmRelease " + labels["helm.toolkit.fluxcd.io/namespace"] + "/" + labels["helm.toolkit.fluxcd.io/name"]
+	case labels["kustomize.toolkit.fluxcd.io/name"] != "":
+		return "the source of Flux's Kustomization " + labels["kustomize.toolkit.fluxcd.io/namespace"] + "/" + labels["kustomize.toolkit.fluxcd.io/name"]
+	case application != "":
+		return "the source of Argo CD's Application " + application
+	case slices.ContainsFunc(writesTo(n), func(w change) bool { return strings.HasPrefix(w.manager, "argocd-") }):
+		return "the source of its Application in Argo CD"
+	case release != "":
+		return g.sourceOfRelease(annotations["meta.helm.sh/release-namespace"], release)
+	}
+	return g.manifestOf(n.name)
+}
+
+func (g *graph) sourceOfRelease(namespace, release string) string {
+	for _, chart := range g.Cluster.Charts {
+		if chart.Name != release || chart.ReleaseNamespace() != namespace {
+			continue
+		}
+		source := g.withManifest(objects.Name{Kind: "HelmChart", Namespace: chart.Namespace, Name: chart.Name})
+		secrets := chart.Spec.ValuesSecrets
+		for _, config := range g.Cluster.ChartConfigs {
+			if config.Namespace == chart.Namespace && config.Name == chart.Name {
+				source += " or " + g.withManifest(objects.Name{Kind: apis.HelmChartConfigKind, Namespace: config.Namespace, Name: config.Name})
+				secrets = slices.Concat(secrets, config.Spec.ValuesSecrets)
+			}
+		}
+		if len(secrets) > 0 {
+			source += " or a Secret in valuesSecrets"
+		}
+		return source
+	}
+	return "the Helm release " + namespace + "/" + release
+}
+
+// withManifest names an object, and its file if the manifests directory has it.
+func (g *graph) withManifest(name objects.Name) string {
+	text := name.Kind + " " + name.Namespace + "/" + name.Name
+	if file := g.manifestOf(name); file != "" {
+		text += " in " + file
+	}
+	return text
+}
+
+// manifestOf returns the file of the manifests directory that contains an object, or "".
+func (g *graph) manifestOf(name objects.Name) string {
+	for _, addon := range g.Cluster.Addons {
+		hasObject := slices.ContainsFunc(addon.Status.Objects, func(o apis.AddonObject) bool {
+			return objects.Name{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name} == name
+		})
+		switch {
+		case !hasObject:
+		case addon.Spec.Server == "":
+			return "the settings or patches of kelp's add-on " + addon.Name
+		default:
+			return "the manifest " + addon.Spec.File + " on " + addon.Spec.Server
+		}
+	}
+	return ""
+}

@@ -1,0 +1,42 @@
+package containers
+
+import (
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/observe"
+)
+
+// cluster is the evidence with indexes, so that the comparison of a pod needs no pass over all objects. Keys
+// that are strings have the form namespace/name.
+type cluster struct {
+	observe.Evidence
+	pods    *observe.PodIndex
+	claims  map[string]*corev1.PersistentVolumeClaim
+	writers map[string][]writer // by claim
+	// services are those that lead to ports of each pod.
+	services map[*corev1.Pod][]*corev1.Service
+}
+
+func clusterOf(e observe.Evidence) cluster {
+	x := cluster{
+		Evidence: e,
+		pods:     e.IndexPods(),
+		claims:   map[string]*corev1.PersistentVolumeClaim{},
+		writers:  writersOf(e.Cluster.Pods),
+		services: map[*corev1.Pod][]*corev1.Service{},
+	}
+	for i := range e.Cluster.Claims {
+		c := &e.Cluster.Claims[i]
+		x.claims[c.Namespace+"/"+c.Name] = c
+	}
+	for i := range e.Cluster.Services {
+		s := &e.Cluster.Services[i]
+		if !observe.HasBackends(s) {
+			continue
+		}
+		for _, p := range x.pods.SelectedBy(s) {
+			x.services[p] = append(x.services[p], s)
+		}
+	}
+	return x
+}

@@ -1,0 +1,71 @@
+package issue
+
+import (
+	"slices"
+)
+
+// Applications summarizes what users run in the cluster.
+type Applications struct {
+	Sites     Tally `json:"sites"`
+	Workloads Tally `json:"workloads"`
+	Claims    Tally `json:"claims"`
+	// Problems counts the problems and warnings of the doctor about them, by cause.
+	Problems int `json:"problems"`
+	// Unknown says why nothing was counted.
+	Unknown string `json:"unknown,omitempty"`
+}
+
+// Tally counts objects, and names those that are not ready.
+type Tally struct {
+	Total    int      `json:"total"`
+	NotReady []string `json:"notReady,omitempty"`
+	// Failing and Unchecked count some of those that are not ready.
+	Failing   int `json:"failing,omitempty"`
+	Unchecked int `json:"unchecked,omitempty"`
+}
+
+func (t *Tally) add(v Verdict) {
+	t.Total++
+	name := v.Namespace + "/" + v.Name
+	switch v.State {
+	case Ready:
+	case Failing: // these are named first
+		t.NotReady = slices.Insert(t.NotReady, t.Failing, name)
+		t.Failing++
+	case Unchecked:
+		t.NotReady = append(t.NotReady, name)
+		t.Unchecked++
+	default:
+		t.NotReady = append(t.NotReady, name)
+	}
+}
+
+// KindApplications is the kind of the verdict that has the findings about all that users run.
+const KindApplications = "Applications"
+
+// Tally counts the verdicts of a category. Workloads of kelp's namespaces count only if they fail.
+func (l Verdicts) Tally(category Category) (t Tally) {
+	for _, v := range l.Of(category) {
+		if !v.System || len(v.Findings) > 0 {
+			t.add(v)
+		}
+	}
+	return t
+}
+
+// Applications counts the verdicts about what users run. It returns nil if the list has none.
+func (l Verdicts) Applications() *Applications {
+	i := slices.IndexFunc(l, func(v Verdict) bool { return v.Kind == KindApplications })
+	if i < 0 {
+		return nil
+	}
+	if l[i].State == Unchecked {
+		return &Applications{Unknown: l[i].Findings[0].Text}
+	}
+	return &Applications{
+		Sites:     l.Tally(Site),
+		Workloads: l.Tally(Workload),
+		Claims:    l.Tally(Claim),
+		Problems:  len(l[i].Findings),
+	}
+}

@@ -1,0 +1,51 @@
+package observe
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/volumes"
+	"github.com/kelp-project/kelp/pkg/volumes/copies"
+	"github.com/kelp-project/kelp/pkg/volumes/retention"
+)
+
+// UnusedAfter is how long nothing must have used data before the doctor names it.
+const UnusedAfter = 30 * 24 * time.Hour
+
+// Kept is data that only a person may delete. It lacks what could not be listed in time: the checks of
+// the API and of nodes report why.
+type Kept struct {
+	UnusedImages []string          // the imported ones that nothing has used for UnusedAfter
+	Trash        []volumes.Deleted // all entries
+	// Recreated has the former volumes of each claim that was created again without its data.
+	Recreated [][]copies.Former
+}
+
+// WarnsOfFormerData reports whether Recreated has a claim.
+func (k Kept) WarnsOfFormerData(claim string) bool {
+	return slices.ContainsFunc(k.Recreated, func(formers []copies.Former) bool { return formers[0].Claim == claim })
+}
+
+func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept) {
+	ctx, cancel := context.WithTimeout(ctx, imagesTimeout)
+	defer cancel()
+	cluster, err := volumes.Open(cfg)
+	if err != nil {
+		return k
+	}
+	defer cluster.Close()
+	documents := state.Open(cfg)
+	defer documents.Close()
+	var listing sync.WaitGroup
+	listing.Go(func() { k.UnusedImages, _ = imagestore.Unused(ctx, documents, cluster.Kube, now.Add(-UnusedAfter)) })
+	judged, _ := retention.For(cluster).JudgeCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout})
+	listing.Wait()
+	k.Recreated = judged.Recreated()
+	k.Trash = judged.Trash().Entries
+	return k
+}
