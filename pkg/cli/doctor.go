@@ -63,7 +63,8 @@ func runDoctor(c *cli.Context) error {
 			cfg = last
 		}
 	}
-	e := observe.Collect(c.Context, cfg, invalid, func() []issue.Issue { return append(late, hostFindings(cfg)...) })
+	host := func() []issue.Issue { return append(late, hostFindings(cfg)...) }
+	e := observe.Collect(c.Context, observe.Evidence{Scope: observe.ForDoctor, Config: cfg, ConfigErr: invalid}, observe.Options{Host: host})
 	e = e.ForUser(c.Context, remote.User())
 	if e.Server && e.API.Available() {
 		if err := doctor.ReadChanges(c.Context, &e, remote.User()); err != nil {

@@ -24,7 +24,7 @@ func doctorFindsWebhook(t testing.TB, p *plane, cfg config.Config, client kubern
 	t.Helper()
 	cfg.Components.DisableAgent = true // there is no pod network
 	collect := func() observe.Evidence {
-		return observe.Collect(p.ctx, cfg, "", func() []issue.Issue { return nil })
+		return observe.Collect(p.ctx, observe.Evidence{Scope: observe.ForDoctor, Config: cfg}, observe.Options{Host: func() []issue.Issue { return nil }})
 	}
 	has := func(e observe.Evidence, subject, text string) bool {
 		for _, f := range doctor.Diagnose(e).Findings {

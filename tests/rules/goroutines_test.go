@@ -17,7 +17,7 @@ var goroutines = map[string]string{
 	"pkg/process/process.go":              "waits for the second signal, as long as the process lives",
 	"pkg/admin/preflight/kernel.go":       "a thread that is thrown away; the function waits for it",
 	"pkg/admin/preflight/fsync.go":        "the function waits for it, but on a disk that hangs: nothing ends a write to that",
-	"pkg/admin/observe/collect.go":        "the function waits for it, but on a disk that hangs: nothing ends a read from that",
+	"pkg/admin/observe/late.go":           "the function waits for it, but on a disk that hangs: nothing ends a read from that",
 	"pkg/controlplane/listener/server.go": "Run waits for it",
 	"pkg/internal/disk/hang.go":           "the function waits for it, but on a disk that hangs: nothing ends a call to that",
 }

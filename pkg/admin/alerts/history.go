@@ -40,7 +40,7 @@ func (s *Sender) Recent(ctx context.Context) (list []Entry, err error) {
 func (s *Sender) Collect(ctx context.Context) observe.Evidence {
 	began := time.Now()
 	all := func(ctx context.Context, _ config.Config) observe.Machines { return s.askAll(ctx) }
-	e := judge.Collect(ctx, s.Machine.Backups(), observe.Scope{Timeout: observe.APITimeout, Machines: all})
+	e := judge.Collect(ctx, observe.Evidence{Scope: observe.ForDaemon, Config: s.Machine.Backups()}, observe.Options{Machines: all})
 	h := s.handoff.Load()
 	if h != nil && ctx.Err() == nil {
 		h.offer(observation{self: s.Config.Node.Name, machines: e.Machines, survey: judge.Survey(e)}, began)

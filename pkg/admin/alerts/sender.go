@@ -148,7 +148,7 @@ func (s *Sender) observe(ctx context.Context, ofHistory *handoff) (_ view, acts 
 	withAgents := func(ctx context.Context, _ config.Config) observe.Machines {
 		return o.machines.With(observe.AskAgents(ctx, s.Documents, s.Tunnels, askTimeout))
 	}
-	e := judge.Collect(ctx, s.Machine.Backups(), observe.Scope{Timeout: observe.APITimeout, Machines: withAgents})
+	e := judge.Collect(ctx, observe.Evidence{Scope: observe.ForDaemon, Config: s.Machine.Backups()}, observe.Options{Machines: withAgents})
 	o.machines = e.Machines
 	o.survey = judge.Survey(e)
 	return newView(o, s.LeaderComponents), true

@@ -28,6 +28,6 @@ func ReadChanges(ctx context.Context, e *observe.Evidence, user rest.Impersonati
 
 // ReadVisibleChanges is like ReadChanges for a user who may not run the doctor on a server.
 func ReadVisibleChanges(ctx context.Context, v *observe.Visible) (err error) {
-	v.Cluster.History, err = changes.ObserveAll(ctx, v.Evidence, v.Client, v.Namespace)
+	v.Cluster.History, err = changes.ObserveAll(ctx, v.Evidence, v.Client, v.Client.Namespace)
 	return err
 }

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -44,9 +45,9 @@ func (g Gate) Look(ctx context.Context, opts cluster.LookOptions) cluster.Look {
 
 func (g Gate) look(ctx context.Context, opts cluster.LookOptions) (look cluster.Look, _ error) {
 	unapplied := g.Applied(ctx) // first, so that the evidence contains what was applied
-	e, err := observe.CollectApplications(ctx, g.Config, observe.APITimeout)
-	if err != nil {
-		return look, err
+	e := observe.Collect(ctx, observe.Evidence{Scope: observe.ForApplications, Config: g.Config}, observe.Options{})
+	if e.API.Err != "" {
+		return look, errors.New(e.API.Err)
 	}
 	clients, err := g.Connect()
 	if err != nil {
@@ -86,7 +87,7 @@ func (g Gate) look(ctx context.Context, opts cluster.LookOptions) (look cluster.
 
 // lookAt returns what the verdicts say, and the requests that complete it.
 func lookAt(e observe.Evidence, all []issue.Verdict) (look cluster.Look, visits []visit) {
-	if look.Missing = whatIsMissing(e); look.Missing != "" {
+	if look.Missing = e.WhyLacks(slices.Concat(sites.Needs, workloads.Needs, []observe.Source{"nodes", "events", "traffic"})...); look.Missing != "" {
 		return look, nil
 	}
 	verdicts := map[string]issue.Verdict{}
@@ -150,18 +151,6 @@ func unsteadyPods(e observe.Evidence, all []issue.Verdict) map[string]bool {
 		}
 	}
 	return pods
-}
-
-func whatIsMissing(e observe.Evidence) string {
-	for _, list := range slices.Concat(sites.Needs, workloads.Needs, []string{"nodes", "events"}) {
-		if e.Lacks(list) {
-			return fmt.Sprintf("cannot list %s: %s", list, e.Cluster.Errs[list])
-		}
-	}
-	if e.Traffic.Unknown() {
-		return "no pod of the gateway reports its requests: " + e.Traffic.Err
-	}
-	return ""
 }
 
 func seeWorkload(w workloads.Capacity, v issue.Verdict, revision string) cluster.Seen {

@@ -25,9 +25,12 @@ const allApplications = "the applications"
 
 // Sites lists the sites from a server. The notes say what the list lacks.
 func Sites(ctx context.Context, cfg config.Config) (list []sites.Site, notes []string, err error) {
-	e, err := observe.CollectApplications(ctx, cfg, observe.APITimeout)
-	if err != nil {
-		return nil, nil, err
+	e := observe.Collect(ctx, observe.Evidence{Scope: observe.ForApplications, Config: cfg}, observe.Options{})
+	if e.API.Err != "" {
+		return nil, nil, errors.New(e.API.Err)
+	}
+	if !e.Server {
+		return nil, nil, hint.Wrap(errors.New("this machine is not a server"), "run this command on a server")
 	}
 	if cause := e.Cluster.Errs["routes"]; cause != "" {
 		return nil, nil, hint.Wrap(errors.New("list sites: "+cause), "kelp status shows whether kelp runs")

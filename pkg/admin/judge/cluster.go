@@ -124,9 +124,6 @@ func judgeEvidence(e observe.Evidence) (list issue.Verdicts) {
 	if e.Datastore.Err != "" {
 		add("Datastore", "the datastore", "cannot ask the datastore: "+e.Datastore.Err)
 	}
-	if e.ProbesErr != "" {
-		add("Probes", "webhooks, DNS and nodes", e.ProbesErr)
-	}
 	if e.Volumes.Err != "" {
 		add("Volumes", "the backups of volumes", "cannot list the backups of volumes: "+e.Volumes.Err)
 		list[len(list)-1].Category = issue.Backup

@@ -121,7 +121,7 @@ func checkedCodes(e observe.Evidence) []health.Code {
 	if !e.Lacks("backends", "pods", "nodes", "routes") {
 		codes = append(codes, issue.ServiceDown)
 	}
-	if len(e.Cluster.Errs) == 0 && e.ProbesErr == "" {
+	if len(e.Cluster.Errs) == 0 {
 		codes = append(codes, issue.ClusterProblem)
 	}
 	if !e.Lacks("upgrades") {

@@ -19,7 +19,7 @@ func ClusterFindings(current func() config.Config) func() []health.Problem {
 	return Cached(30*time.Second, func() ([]health.Problem, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
 		defer cancel()
-		survey := judge.Survey(judge.Collect(ctx, current(), observe.Scope{Timeout: observe.APITimeout}))
+		survey := judge.Survey(judge.Collect(ctx, observe.Evidence{Scope: observe.ForDaemon, Config: current()}, observe.Options{}))
 		last = updated(last, survey)
 		return last, nil
 	})

@@ -1,192 +1,177 @@
 package observe
 
 import (
+	"cmp"
 	"context"
-	"strings"
+	"maps"
+	"reflect"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
-	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/node/floating"
-	"github.com/kelp-project/kelp/pkg/pki"
-	"github.com/kelp-project/kelp/pkg/process/localapi"
 )
 
 const (
-	// collectTimeout limits Collect.
+	// collectTimeout limits the sources of the doctor.
 	collectTimeout = 10 * time.Second
-	// APITimeout limits the requests for objects, so that there is time for the checks that need
-	// them.
+	// APITimeout limits the requests for objects, so that there is time for the sources that need them.
 	APITimeout = 8 * time.Second
+	// probeTimeout is longer than the limits of the single requests of such a source.
+	probeTimeout = 6 * time.Second
 )
 
-// Collect gathers evidence about this machine and the cluster. configErr is why the configuration
-// is invalid, if it is. host runs the preflight checks.
-func Collect(ctx context.Context, cfg config.Config, configErr string, host func() []issue.Issue) Evidence {
-	ctx, cancel := context.WithTimeout(ctx, collectTimeout)
-	defer cancel()
-	e := Evidence{Now: time.Now(), Config: cfg, ConfigErr: configErr, Load: observeLoad()}
-	e.Server = before(ctx, func() bool {
-		keys, err := bundle.Installed(cfg.Paths())
-		return err == nil && keys
-	}, false)
-	var running sync.WaitGroup
-	running.Go(func() {
-		e.Host = before(ctx, host, []issue.Issue{unfinishedChecks(e.Load)})
-	})
-	running.Go(func() { e.LacksISCSI = before(ctx, lacksISCSI, false) })
-	running.Go(func() { e.Unit = observeUnit(ctx, e.Server, cfg.Paths()) })
-	running.Go(func() {
-		e.Servers = before(ctx, func() []Connection { return observeServers(ctx, cfg) }, nil)
-	})
-	running.Go(func() {
-		limited, cancel := context.WithTimeout(ctx, APITimeout)
+// Options change how Collect reads.
+type Options struct {
+	// Timeout limits the requests to the API and the datastore. The default is APITimeout.
+	Timeout time.Duration
+	// Machines returns the reports of all machines. The default is AskMachines.
+	Machines func(context.Context, config.Config) Machines
+	// Host runs the checks of this machine. The default runs those that can find an error.
+	Host func() []issue.Issue
+	// Blames reports whether a source shows a problem. Such a result is used only once, so blame always rests on
+	// new evidence, and a repair is noticed at once.
+	Blames func(Evidence, Source) bool
+}
+
+// Collect adds the sources of its scope to evidence that has a configuration. It leaves the API alone if the
+// evidence already has an error of it.
+func Collect(ctx context.Context, e Evidence, opts Options) Evidence {
+	if e.Scope == ForDoctor {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, collectTimeout)
 		defer cancel()
-		if st, err := localapi.Ask(limited, cfg.Paths().StatusSocket); err != nil {
-			e.StatusErr = err.Error()
-		} else {
-			e.Status = &st
-			running.Go(func() {
-				limited, cancel := context.WithTimeout(ctx, APITimeout)
-				defer cancel()
-				e.Paths = observePaths(limited, cfg)
-			})
+	}
+	opts.Timeout = cmp.Or(opts.Timeout, APITimeout)
+	e.Now = time.Now()
+	e.options = opts
+	if e.Scope != ForUser {
+		e.Server, _ = try(ctx, func() (bool, error) { return bundle.Installed(e.Config.Paths()) }) // the client has this error, too
+	}
+	kept := e.recentResults()
+	local := e.start(ctx, atOnce, kept)
+	e.connect(ctx)
+	for stage := withAPI; stage <= withReach && e.API.Available(); stage++ {
+		e.add(e.start(ctx, stage, kept)())
+		if stage == withAPI && e.Server {
+			e.Cluster.DropUnusedLease(before(ctx, func() config.DatastoreKind { return datastore.Kind(e.Config) }, ""))
 		}
-		e.Disks = observeDisks(ctx, cfg, e.Status)
-	})
-	running.Go(func() {
-		list, err := try(ctx, func() ([]pki.Status, error) { return pki.List(cfg) })
-		if err != nil && e.Server { // agents lack most certificates of the list
-			e.CertificatesErr = err.Error()
-			return
-		}
-		e.Certificates = list
-	})
-	if e.Server {
-		running.Go(func() {
-			e.Machines = before(ctx, func() Machines { return AskMachines(ctx, cfg) }, Machines{Err: "no answer came in time"})
-		})
-		running.Go(func() {
-			e.Datastore = before(ctx, func() Datastore { return ObserveDatastore(ctx, cfg) }, Datastore{Err: whyLate(e.Load).Error()})
-		})
 	}
-	client, err := try(ctx, func() (objects.Client, error) { return objects.Connect(cfg, e.Server) })
-	if err != nil {
-		e.API.Err = err.Error()
-	} else {
-		running.Go(func() { e.observeCluster(ctx, client) })
+	e.add(local())
+	if e.API.Fault() == "" {
+		e.addKept(ctx, kept)
 	}
-	running.Wait()
-	e.Floating = floating.Statuses(cfg.Paths(), e.Cluster.Nodes)
-	return e
+	if e.Scope != ForUser {
+		e.Floating = floating.Statuses(e.Config.Paths(), e.Cluster.Nodes)
+	}
+	return e.WithoutLeaving()
 }
 
-// ListCertificates returns the values of Evidence.Certificates and Evidence.CertificatesErr.
-func ListCertificates(cfg config.Config, server bool) (_ []pki.Status, problem string) {
-	list, err := pki.List(cfg)
-	if err != nil && server { // agents lack most certificates of the list
-		return nil, err.Error()
-	}
-	return list, ""
-}
-
-// before returns the result of read, or late if ctx is done before. Reading from a disk that does not
-// respond cannot be canceled.
-func before[T any](ctx context.Context, read func() T, late T) T {
-	result := make(chan T, 1)
-	go func() { result <- read() }()
-	select {
-	case r := <-result:
-		return r
-	case <-ctx.Done():
-		return late
-	}
-}
-
-// try is like before, for functions that can fail. It returns an error if ctx is done before.
-func try[T any](ctx context.Context, read func() (T, error)) (T, error) {
-	type result struct {
-		value T
-		err   error
-	}
-	r := before(ctx, func() result {
-		value, err := read()
-		return result{value, err}
-	}, result{err: whyLate(observeLoad())})
-	return r.value, r.err
-}
-
-// observeCluster runs the API server's own checks, lists the objects of the cluster and tries what
-// depends on them.
-func (e *Evidence) observeCluster(ctx context.Context, client objects.Client) {
-	limited, cancel := context.WithTimeout(ctx, APITimeout)
-	defer cancel()
-	if e.API = checkReadyz(limited, client); !e.API.Available() {
+// connect sets Client and API.
+func (e *Evidence) connect(ctx context.Context) {
+	if e.API.Err != "" {
 		return
 	}
-	e.Cluster, e.API.ListLatency = client.List(limited, e.Config.Node.Name, e.Server)
-	e.Cluster.DropUnusedLease(before(ctx, func() config.DatastoreKind { return datastore.Kind(e.Config) }, ""))
-	found := e.Cluster // the checks add to it
+	if cfg, server := e.Config, e.Server; e.Scope != ForUser {
+		client, err := try(ctx, func() (objects.Client, error) { return objects.Connect(cfg, server) })
+		if err != nil {
+			e.API.Err = err.Error()
+			return
+		}
+		e.Client = client
+	}
+	e.API.URL = e.Client.URL
+	if allMachines&(1<<e.Scope) != 0 {
+		ctx, cancel := context.WithTimeout(ctx, e.options.Timeout)
+		defer cancel()
+		e.API = checkReadyz(ctx, e.Client)
+	}
+}
+
+func (e Evidence) reads(s source) bool {
+	switch {
+	case !e.Scope.Has(s.name):
+		return false
+	case !e.Server && e.Scope != ForUser:
+		return slices.Contains(ofAgents, s.name) && (s.stage <= withAPI || e.Scope == ForDoctor)
+	case e.API.Fault() != "" && s.stage != atOnce: // the objects can be out of date
+		return e.Scope == ForDoctor || ForNodes.Has(s.name)
+	}
+	return true
+}
+
+// start begins to read the sources of a stage that are not kept, and returns a function that waits for their results.
+func (e Evidence) start(ctx context.Context, at stage, kept map[Source]Evidence) (wait func() []Evidence) {
+	return e.readAll(ctx, slices.DeleteFunc(slices.Clone(sources), func(s source) bool {
+		_, isKept := kept[s.name]
+		return s.stage != at || !e.reads(s) || isKept
+	}))
+}
+
+func (e Evidence) readAll(ctx context.Context, list []source) (wait func() []Evidence) {
+	results := make([]Evidence, len(list))
 	var running sync.WaitGroup
-	running.Go(func() {
-		c := withServices(ctx, client, found)
-		e.OpenPorts, e.HiddenListeners = observeOpenPorts(ctx, e.Config, c), observeHiddenListeners(c, e.Config.Node.Name)
-	})
-	running.Go(func() { e.DNS = observeDNS(ctx, e.Config) })
-	running.Go(func() { e.Connections = observeConnections(ctx, e.Config, found.Nodes) })
-	running.Go(func() { e.Storage = observeStorage(ctx, e.Config, client, found.Nodes) })
-	if e.Server {
-		running.Go(func() { e.Cluster.Tunnels = observeTunnels(ctx, client, found.Nodes) })
-		running.Go(func() { e.Images = observeImages(ctx, e.Config) })
-		running.Go(func() { e.Kept = observeKept(ctx, e.Config, e.Now) })
-		running.Go(func() { e.Volumes = observeVolumes(ctx, e.Config, found.Volumes) })
-		running.Go(func() { e.LacksSheet = ObserveSheet(ctx, e.Config) })
-		running.Go(func() { e.Failover = observeFailover(ctx, e.Config, found) })
-		running.Go(func() { e.Traffic = observeTraffic(ctx, e.Config, client, found) })
+	for i, s := range list {
 		running.Go(func() {
-			listed := Evidence{Config: e.Config, Cluster: found}
-			e.Sockets = observeSockets(ctx, listed, client, podsWithClients(listed), podFilesTimeout) // the doctor waits that long anyway
+			limited, cancel := context.WithTimeout(ctx, e.limitOf(s))
+			defer cancel()
+			s.read(limited, e, &results[i])
+			isWhole := ctx.Err() == nil && len(e.Cluster.Errs) == 0 && s.errIn(results[i]) == ""
+			if s.maxAge > 0 && e.Scope == ForDaemon && isWhole {
+				results[i].Now = e.Now
+				recent.Store(s.name, results[i])
+			} else {
+				recent.Delete(s.name)
+			}
 		})
-		running.Go(func() { e.PodFiles = observePodFiles(ctx, Evidence{Config: e.Config, Cluster: found}, client) })
-		running.Go(func() { e.Cluster.Keys = client.ReadKeys(ctx, references.Keyed(&found)) })
-		running.Go(func() { e.Refusals = observeRefusals(ctx, Evidence{Config: e.Config, Cluster: found}, client) })
-		running.Go(func() { e.Writes = observeWrites(ctx, client, found) })
 	}
-	running.Wait()
+	return func() []Evidence {
+		running.Wait()
+		return results
+	}
 }
 
-// checkReadyz asks the API server for the results of its own checks.
-func checkReadyz(ctx context.Context, client objects.Client) API {
-	a := API{URL: client.URL}
-	start := time.Now()
-	body, err := client.Kube.Discovery().RESTClient().Get().AbsPath("/readyz").Param("verbose", "true").MaxRetries(0).DoRaw(ctx)
-	a.Latency = time.Since(start)
-	a.Failed = failedChecks(string(body))
-	if err != nil && len(a.Failed) == 0 {
-		a.Err = err.Error()
+func (e Evidence) limitOf(s source) time.Duration {
+	switch {
+	case s.stage == withAPI:
+		return e.options.Timeout
+	case e.Scope == ForDoctor, s.name == "machines":
+		return 2 * collectTimeout // the doctor and the requests have their own limits
+	case s.stage == atOnce:
+		return e.options.Timeout
 	}
-	return a
+	return probeTimeout
 }
 
-// failedChecks returns the names of the failed checks in the response to /readyz?verbose, which has
-// lines like
-//
-//	[-]etcd failed: reason withheld
-func failedChecks(text string) []string {
-	var names []string
-	for line := range strings.Lines(text) {
-		if rest, ok := strings.CutPrefix(line, "[-]"); ok {
-			name, _, _ := strings.Cut(rest, " ")
-			names = append(names, name)
+// add copies the fields that sources have set.
+func (e *Evidence) add(results []Evidence) {
+	for _, found := range results {
+		errs := map[string]string{}
+		maps.Copy(errs, e.Cluster.Errs)
+		maps.Copy(errs, found.Cluster.Errs)
+		copySet(&e.Cluster, &found.Cluster)
+		copySet(&e.Failover, &found.Failover)
+		e.Cluster.Errs = errs
+		e.API.ListLatency = max(e.API.ListLatency, found.API.ListLatency)
+		found.Now = e.Now
+		found.API = e.API
+		found.Cluster = e.Cluster
+		found.Failover = e.Failover
+		copySet(e, &found)
+	}
+}
+
+// copySet copies the fields of a struct that are not zero.
+func copySet[T any](to, from *T) {
+	source := reflect.ValueOf(from).Elem()
+	for i := range source.NumField() {
+		if field := source.Field(i); !field.IsZero() {
+			reflect.ValueOf(to).Elem().Field(i).Set(field)
 		}
 	}
-	return names
 }
-
-// SlowAPI is a response time that users notice.
-const SlowAPI = time.Second

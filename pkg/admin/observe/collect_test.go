@@ -40,11 +40,11 @@ func TestDiskThatDoesNotRespondIsReported(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	released := make(chan struct{})
-	e := Collect(ctx, cfg, "", func() []issue.Issue {
+	e := Collect(ctx, Evidence{Scope: ForDoctor, Config: cfg}, Options{Host: func() []issue.Issue {
 		defer close(released)
 		read()
 		return nil
-	})
+	}})
 	if len(e.Host) != 1 || e.Host[0].Cause != unfinishedChecks(e.Load).Cause { // it depends on the load of this machine
 		t.Errorf("the checks of the machine found %+v", e.Host)
 	}

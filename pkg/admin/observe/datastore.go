@@ -181,3 +181,23 @@ func Slowest(list []time.Duration) time.Duration {
 	}
 	return slices.Max(list)
 }
+
+// observeMembers returns the kind of the datastore, and the members and alarms if it is etcd.
+func observeMembers(ctx context.Context, cfg config.Config) Datastore {
+	d := Datastore{Kind: datastore.Kind(cfg)}
+	if d.Kind != config.DatastoreEtcd {
+		return d
+	}
+	client, err := datastore.New(cfg).Client()
+	if err != nil {
+		d.Err = err.Error()
+		return d
+	}
+	defer client.Close()
+	members, err := voters.Observe(ctx, client)
+	if err != nil {
+		d.Err = err.Error()
+	}
+	d.setMembers(members)
+	return d
+}

@@ -21,6 +21,8 @@ import (
 // Evidence is what Collect found. A field that could not be read is empty, and the field with the
 // suffix Err says why.
 type Evidence struct {
+	Scope     Scope
+	Client    objects.Client // has read the objects
 	Now       time.Time
 	Config    config.Config
 	ConfigErr string
@@ -58,14 +60,14 @@ type Evidence struct {
 	Traffic     Traffic
 	Refusals    Refusals
 	LacksISCSI  bool // this machine has no iscsiadm
-	LacksSheet  bool // the result of ObserveSheet
+	LacksSheet  bool // the result of observeSheet
 
 	PodFiles        PodFiles
 	HiddenListeners []HiddenListener
 	// Sockets has an entry for each pod whose node was asked, by its UID.
 	Sockets map[types.UID]PodSockets
-	// ProbesErr is why the result of a Probe is missing.
-	ProbesErr string
+
+	options Options
 }
 
 // IsOfServerProcess reports whether kelp itself has collected the evidence, and so has not asked for its status.

@@ -2,14 +2,9 @@ package observe
 
 import (
 	"context"
-	"sync"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/reach"
-	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
@@ -24,47 +19,38 @@ type Failover struct {
 	Err          error
 }
 
-func observeFailover(ctx context.Context, cfg config.Config, c objects.Cluster) Failover {
-	if len(c.Nodes) < 2 {
-		return Failover{}
-	}
-	f := Failover{Pods: PlacePods(c), Silent: map[string]bool{}, Dead: map[string]bool{}}
-	cluster, err := volumes.Open(cfg)
-	if err != nil {
-		return Failover{Err: err}
-	}
-	defer cluster.Close()
-	var running sync.WaitGroup
-	notReady := map[string]bool{}
-	for i := range c.Nodes {
-		notReady[c.Nodes[i].Name] = !nodefacts.Ready(&c.Nodes[i])
-	}
-	running.Go(func() {
-		f.Volumes, f.Err = planning.For(cluster).Rescues(ctx, func(node string) bool { return notReady[node] }, volumes.Search{Timeout: dialTimeout})
-	})
-	survey, _ := reach.Survey(ctx, cfg, cluster.Documents) // without it, heartbeats show an outage
-	for _, n := range c.Nodes {
-		f.Silent[n.Name] = survey.Silent(n.Name)
-		f.Dead[n.Name] = survey.Dead(n.Name)
-	}
-	running.Wait()
-	return f
-}
-
-// SilentNodes returns the nodes that have stopped to answer the servers. Kubernetes notices that 40
-// seconds later. It works only on a server.
-func SilentNodes(ctx context.Context, cfg config.Config, nodes []corev1.Node) map[string]bool {
-	if len(nodes) < 2 {
-		return nil
+// readReach finds the nodes that have stopped to answer the servers. Kubernetes notices that 40 seconds later.
+func readReach(ctx context.Context, e Evidence, found *Evidence) {
+	if len(e.Cluster.Nodes) < 2 {
+		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	documents := state.Open(cfg)
+	documents := state.Open(e.Config)
 	defer documents.Close()
-	survey, _ := reach.Survey(ctx, cfg, documents) // without it, heartbeats show an outage
-	silent := map[string]bool{}
-	for _, n := range nodes {
-		silent[n.Name] = survey.Silent(n.Name)
+	survey, _ := reach.Survey(ctx, e.Config, documents) // without it, heartbeats show an outage
+	found.Failover = Failover{Silent: map[string]bool{}, Dead: map[string]bool{}}
+	for _, n := range e.Cluster.Nodes {
+		found.Failover.Silent[n.Name] = survey.Silent(n.Name)
+		found.Failover.Dead[n.Name] = survey.Dead(n.Name)
 	}
-	return silent
+}
+
+func readFailover(ctx context.Context, e Evidence, found *Evidence) {
+	if len(e.Cluster.Nodes) < 2 {
+		return
+	}
+	cluster, err := volumes.Open(e.Config)
+	if err != nil {
+		found.Failover.Err = err
+		return
+	}
+	defer cluster.Close()
+	notReady := map[string]bool{}
+	for i := range e.Cluster.Nodes {
+		notReady[e.Cluster.Nodes[i].Name] = !nodefacts.Ready(&e.Cluster.Nodes[i])
+	}
+	found.Failover.Pods = PlacePods(e.Cluster)
+	isDown := func(node string) bool { return notReady[node] }
+	found.Failover.Volumes, found.Failover.Err = planning.For(cluster).Rescues(ctx, isDown, volumes.Search{Timeout: dialTimeout})
 }

@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"sync"
@@ -22,11 +21,6 @@ const (
 	// badHostAge is shorter than the hold of an alert, so that a single result starts no alert.
 	badHostAge = 30 * time.Second
 )
-
-// ObserveHost returns the value of Evidence.Host for a command while kelp runs, or nil if ctx ends before.
-func ObserveHost(ctx context.Context, cfg config.Config) []issue.Issue {
-	return before(ctx, func() []issue.Issue { return preflight.InspectForErrors(cfg, roleOf(cfg)).Findings }, nil)
-}
 
 // InspectOwnHost returns the value of Evidence.Host for the running kelp.
 func InspectOwnHost(cfg config.Config) []issue.Issue {

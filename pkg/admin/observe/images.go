@@ -27,3 +27,7 @@ func observeImages(ctx context.Context, cfg config.Config) Images {
 	}
 	return Images{List: list}
 }
+
+func readImages(ctx context.Context, e Evidence, found *Evidence) {
+	found.Images = observeImages(ctx, e.Config)
+}

@@ -37,6 +37,5 @@ func (e Evidence) Judged() Evidence {
 		Storage:     e.Storage,
 		LacksISCSI:  e.LacksISCSI,
 		Sockets:     e.Sockets,
-		ProbesErr:   e.ProbesErr,
 	}
 }

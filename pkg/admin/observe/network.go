@@ -208,3 +208,13 @@ func HostOf(address string) string {
 
 // PortOf returns the port of an address.
 func PortOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
+
+// respondingNodes omits the nodes that are known to be down, for which a probe would only wait.
+func respondingNodes(e Evidence) (list []corev1.Node) {
+	for i := range e.Cluster.Nodes {
+		if n := &e.Cluster.Nodes[i]; nodefacts.Ready(n) && !IsDown(e, n) {
+			list = append(list, *n)
+		}
+	}
+	return list
+}

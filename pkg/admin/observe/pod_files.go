@@ -50,6 +50,10 @@ func observePodFiles(ctx context.Context, e Evidence, client objects.Client) Pod
 	return found
 }
 
+func readPodFiles(ctx context.Context, e Evidence, found *Evidence) {
+	found.PodFiles = observePodFiles(ctx, e, e.Client)
+}
+
 // ForUser returns the evidence with the files of only those pods whose logs a user may read, because their
 // names are text of applications, too. The empty user is root.
 func (e Evidence) ForUser(ctx context.Context, user rest.ImpersonationConfig) Evidence {

@@ -39,6 +39,10 @@ func observeRefusals(ctx context.Context, e Evidence, client objects.Client) Ref
 	return found
 }
 
+func readRefusals(ctx context.Context, e Evidence, found *Evidence) {
+	found.Refusals = observeRefusals(ctx, e, e.Client)
+}
+
 func observeDenials(ctx context.Context, e Evidence, client objects.Client) (list []denials.Denial) {
 	others, _ := try(ctx, func() (map[string]peer.Client, error) { return OtherServers(e.Config.Paths()) }) // AskMachines reports this error
 	servers := slices.Collect(maps.Values(others))

@@ -8,9 +8,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
+	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/node/podsockets"
 )
@@ -65,12 +68,6 @@ func hasHostPort(p *corev1.Pod) bool {
 	return false
 }
 
-// ObserveSockets asks the nodes of some pods on which sockets these listen. The result has an entry for each
-// pod. It takes from a node only what it says about its own pods.
-func ObserveSockets(ctx context.Context, e Evidence, client objects.Client, pods []*corev1.Pod) map[types.UID]PodSockets {
-	return observeSockets(ctx, e, client, pods, trafficTimeout)
-}
-
 func observeSockets(ctx context.Context, e Evidence, client objects.Client, pods []*corev1.Pod, timeout time.Duration) map[types.UID]PodSockets {
 	if len(pods) == 0 {
 		return nil
@@ -97,4 +94,65 @@ func observeSockets(ctx context.Context, e Evidence, client objects.Client, pods
 		}
 	}
 	return found
+}
+
+// readSockets asks about the pods of the Services that get a verdict. The doctor asks about all pods with clients.
+func readSockets(ctx context.Context, e Evidence, found *Evidence) {
+	if e.Scope == ForDoctor {
+		found.Sockets = observeSockets(ctx, e, e.Client, podsWithClients(e), podFilesTimeout) // it waits that long anyway
+		return
+	}
+	var pods []*corev1.Pod
+	index := e.IndexPods()
+	for _, s := range JudgedServices(e) {
+		pods = append(pods, index.ReadyPodsOf(s)...)
+	}
+	found.Sockets = observeSockets(ctx, e, e.Client, pods, trafficTimeout)
+}
+
+// lacksSockets reports whether a pod of such a Service was not asked, or all of its pods refuse it.
+func lacksSockets(e Evidence) bool {
+	index := e.IndexPods()
+	for _, s := range JudgedServices(e) {
+		ready := index.ReadyPodsOf(s)
+		isClosed := len(ready) > 0
+		for _, p := range ready {
+			if _, wasAsked := e.Sockets[p.UID]; !wasAsked {
+				return true
+			}
+			for _, port := range s.Spec.Ports {
+				isClosed = isClosed && e.ComparePort(TargetOf(s, port, p)).Refuses
+			}
+		}
+		if isClosed {
+			return true
+		}
+	}
+	return false
+}
+
+// JudgedServices returns the Services that clients outside the cluster use, and those that the pods of a
+// site name in their variables. The verdict of a site covers its backends and the gateway.
+func JudgedServices(e Evidence) (list []*corev1.Service) {
+	pods := e.IndexPods()
+	needed := sets.New[string]()
+	for _, w := range e.Cluster.Websites {
+		for _, b := range w.Backends {
+			if len(b.Endpoints) == 0 {
+				continue
+			}
+			if p := pods.Named(b.Namespace, b.Endpoints[0].Pod); p != nil {
+				needed.Insert(references.NamedServices(p)...)
+			}
+		}
+	}
+	for i := range e.Cluster.Services {
+		s := &e.Cluster.Services[i]
+		isPublic := s.Spec.Type == corev1.ServiceTypeLoadBalancer || s.Spec.Type == corev1.ServiceTypeNodePort
+		isWanted := isPublic || needed.Has(s.Namespace+"/"+s.Name)
+		if isWanted && HasBackends(s) && s.Namespace != routing.Namespace {
+			list = append(list, s)
+		}
+	}
+	return list
 }

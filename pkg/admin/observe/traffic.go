@@ -43,6 +43,14 @@ type Traffic struct {
 // Unknown reports whether no gateway has said what visitors get.
 func (t Traffic) Unknown() bool { return t.Asked > 0 && t.Silent == t.Asked }
 
+// Fault returns why that is unknown, or "".
+func (t Traffic) Fault() string {
+	if !t.Unknown() {
+		return ""
+	}
+	return "no pod of the gateway reports them: " + RequestCause(t.Err)
+}
+
 func observeTraffic(ctx context.Context, cfg config.Config, client objects.Client, c objects.Cluster) (t Traffic) {
 	if len(c.Websites) == 0 {
 		return t
@@ -56,6 +64,10 @@ func observeTraffic(ctx context.Context, cfg config.Config, client objects.Clien
 	}
 	running.Wait()
 	return t
+}
+
+func readTraffic(ctx context.Context, e Evidence, found *Evidence) {
+	found.Traffic = observeTraffic(ctx, e.Config, e.Client, e.Cluster)
 }
 
 // ReadyGateways returns the pods of the gateway that are ready.

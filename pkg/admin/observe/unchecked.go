@@ -1,20 +1,13 @@
 package observe
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
-
-// Lacks reports whether one of the resources could not be listed.
-func (e Evidence) Lacks(resources ...string) bool {
-	return slices.ContainsFunc(resources, func(r string) bool { return e.Cluster.Errs[r] != "" })
-}
 
 // CheckUnchecked says what could not be checked about applications, with one finding for each cause.
 func CheckUnchecked(e Evidence) []issue.Issue {
@@ -53,24 +46,4 @@ func RequestCause(err string) string {
 		return "no answer came in time"
 	}
 	return err
-}
-
-var errDisk = errors.New("a disk or a network file system does not respond")
-
-// whyLate returns why reading some files has taken many seconds. It blames a disk only on a machine that
-// has enough CPU and memory.
-func whyLate(l Load) error {
-	if found := l.Shortages(); len(found) > 0 {
-		return errors.New("the check did not finish: " + strings.Join(found, "; "))
-	}
-	return errDisk
-}
-
-// unfinishedChecks is the finding about checks of this machine that have not ended in time.
-func unfinishedChecks(l Load) issue.Issue {
-	const text = "the checks of this machine did not finish"
-	if found := l.Shortages(); len(found) > 0 {
-		return issue.Issue{Level: issue.Unknown, Subject: issue.SubjectMachine, Text: text, Cause: strings.Join(found, "; "), Next: []string{"top -b -n 1 | head -n 20"}}
-	}
-	return issue.NewProblem(issue.SubjectMachine, text, errDisk.Error(), "dmesg --level=err,warn | tail").Follows(issue.DiskHangs)
 }

@@ -49,3 +49,7 @@ func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept)
 	k.Trash = judged.Trash().Entries
 	return k
 }
+
+func readKept(ctx context.Context, e Evidence, found *Evidence) {
+	found.Kept = observeKept(ctx, e.Config, e.Now)
+}

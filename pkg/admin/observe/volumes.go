@@ -7,9 +7,11 @@ import (
 	"sync"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
+	"github.com/kelp-project/kelp/pkg/backup/drill"
+	"github.com/kelp-project/kelp/pkg/backup/store"
+	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
@@ -22,52 +24,60 @@ type Volumes struct {
 	Err    string
 	// StandbysJudged has the time at which the leader last judged the standby copy of each claim.
 	StandbysJudged map[string]time.Time
-	// Running is the progress of a backup. Only CollectSummary sets it.
+	// Running is the progress of a backup. Only the status reads it.
 	Running string
 }
 
-// listVolumes returns what the cluster state says about volumes. It asks no node.
-func listVolumes(ctx context.Context, cfg config.Config) (v Volumes) {
+// observeVolumes reads what the cluster state says about volumes. Only commands also ask the nodes.
+func observeVolumes(ctx context.Context, cfg config.Config, scope Scope) (v Volumes) {
 	cluster, err := volumes.Open(cfg)
 	if err != nil {
 		return Volumes{Err: err.Error()}
 	}
 	defer cluster.Close()
-	v.List, err = volumelist.For(cluster).List(ctx, cfg.Snapshots)
+	lister := volumelist.For(cluster)
+	v.List, err = lister.List(ctx, cfg.Snapshots)
 	if err == nil {
 		v.StandbysJudged, err = standbysJudged(ctx, cluster, v.List)
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		return Volumes{Err: err.Error()}
-	}
-	if len(v.List) > 0 {
-		v.Running, _ = volumelist.For(cluster).RunningBackup(ctx) // the verdicts hold without it
+	case len(v.List) == 0:
+	case scope == ForDoctor:
+		ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+		defer cancel()
+		var searching sync.WaitGroup
+		searching.Go(func() { v.Unused, _ = lister.UnusedCopies(ctx) }) // other checks report nodes and the API
+		lister.Measure(ctx, v.List)
+		searching.Wait()
+	case scope == ForStatus:
+		v.Running, _ = lister.RunningBackup(ctx) // the verdicts hold without it
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), MachinesTimeout)
+		defer cancel()
+		if slices.ContainsFunc(v.List, func(s volumelist.Status) bool { return s.Standby != nil }) {
+			lister.MeasureLags(ctx, v.List)
+		}
 	}
 	return v
 }
 
-func observeVolumes(ctx context.Context, cfg config.Config, all []corev1.PersistentVolume) (v Volumes) {
-	if len(all) == 0 {
-		return v
+// observeSheet reports whether the cluster has a bucket or directory, but no recovery sheet with the current token is
+// known. A drill and a cluster with an external datastore cannot make one.
+func observeSheet(ctx context.Context, cfg config.Config) (lacksSheet bool) {
+	hasPlace := cfg.S3.Enabled() || cfg.Snapshots.SharedDir != ""
+	if !hasPlace || datastore.Kind(cfg) == config.DatastoreExternal {
+		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+	if current, _ := drill.Current(cfg.Paths()); current != nil { // another check reports an error
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, MachinesTimeout)
 	defer cancel()
-	cluster, err := volumes.Open(cfg)
-	if err == nil {
-		defer cluster.Close()
-		v.List, err = volumelist.For(cluster).List(ctx, cfg.Snapshots)
-	}
-	if err == nil {
-		v.StandbysJudged, err = standbysJudged(ctx, cluster, v.List)
-	}
-	if err != nil {
-		return Volumes{Err: err.Error()}
-	}
-	var searching sync.WaitGroup
-	searching.Go(func() { v.Unused, _ = volumelist.For(cluster).UnusedCopies(ctx) }) // other checks report nodes and the API
-	volumelist.For(cluster).Measure(ctx, v.List)
-	searching.Wait()
-	return v
+	documents := state.Open(cfg)
+	defer documents.Close()
+	exists, err := store.HasFullSheet(ctx, cfg, documents)
+	return err == nil && !exists // a datastore that does not respond has its own verdict
 }
 
 func lacksISCSI() bool {

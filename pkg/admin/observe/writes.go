@@ -66,3 +66,7 @@ func observeWrites(ctx context.Context, client objects.Client, c objects.Cluster
 	running.Wait()
 	return writes
 }
+
+func readWrites(ctx context.Context, e Evidence, found *Evidence) {
+	found.Writes = observeWrites(ctx, e.Client, e.Cluster)
+}

@@ -2,7 +2,6 @@ package status
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -33,29 +32,20 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 		stored  Stored
 		trash   Trash
 		planned updates.Summary
-		host    []issue.Issue
-		noSheet bool
 		running sync.WaitGroup
 	)
 	noAPI := apiProblem(machine.Components)
 	server, _ := bundle.Installed(cfg.Paths()) // the evidence has this error
-	running.Go(func() { host = observe.ObserveHost(limited, cfg) })
 	if server {
 		running.Go(func() { drill = getDrill(limited, cfg, noAPI) })
 	}
 	if server && noAPI == "" {
 		running.Go(func() { stored = getStored(limited, cfg) })
-		running.Go(func() { noSheet = observe.ObserveSheet(limited, cfg) })
 		running.Go(func() { trash = getTrash(limited, cfg) })
 		running.Go(func() { planned = getUpdates(limited, cfg) })
 	}
-	e := judge.Collect(ctx, cfg, observe.Scope{Timeout: timeout, NoAPI: noAPI})
-	e.Status = &machine
-	e.Certificates, e.CertificatesErr = observe.ListCertificates(cfg, server)
-	e.MeasureStandbys(ctx)
+	e := judge.Collect(ctx, observe.Evidence{Config: cfg, Status: &machine, API: observe.API{Err: noAPI}}, observe.Options{Timeout: timeout})
 	running.Wait()
-	e.Host = host
-	e.LacksSheet = noSheet
 	if !server { // a server has asked its own process for these
 		e.Machines.List = []observe.Machine{{Name: cfg.Node.Name, Report: observe.Report{Problems: nodes.SurveyProcess(e)}}}
 	}
@@ -77,7 +67,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 
 // GetNodes is like Get, but returns only the machines.
 func GetNodes(ctx context.Context, cfg config.Config) Cluster {
-	e := observe.CollectSummary(ctx, cfg, observe.Scope{Timeout: timeout, OnlyMachines: true})
+	e := observe.Collect(ctx, observe.Evidence{Scope: observe.ForNodes, Config: cfg}, observe.Options{Timeout: timeout})
 	return machinesOf(e, nodes.Judge(e))
 }
 
@@ -145,10 +135,8 @@ func whyIncomplete(e observe.Evidence) string {
 	if e.API.Err != "" {
 		return e.API.Err
 	}
-	for _, resource := range []string{"nodes", "leases", "snapshots"} {
-		if e.Lacks(resource) {
-			return fmt.Sprintf("cannot list %s: %s", resource, e.Cluster.Errs[resource])
-		}
+	if why := e.WhyLacks("nodes", "leases", "snapshots"); why != "" {
+		return why
 	}
 	if !e.Server {
 		return "this is an agent: run kelp status on a server to see the other nodes"

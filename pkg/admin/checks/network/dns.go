@@ -27,8 +27,7 @@ const (
 
 // CheckDNS reports why the cluster DNS does not resolve names.
 func CheckDNS(e observe.Evidence) []issue.Issue {
-	unread := func(resource string) bool { return e.Cluster.Errs[resource] != "" }
-	if e.DNS.Server == "" || slices.ContainsFunc([]string{"deployments", "services", "endpointslices"}, unread) {
+	if e.DNS.Server == "" || e.Lacks("deployments", "backends", "endpointslices") {
 		return nil
 	}
 	if len(e.DNS.Silent) > 0 {

@@ -20,7 +20,7 @@ import (
 // counts only if it has a verdict.
 func CheckClosedServices(e observe.Evidence) (list []issue.Issue) {
 	x := backendsOf(e)
-	judged := x.judgedServices()
+	judged := observe.JudgedServices(x.Evidence)
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
 		list = append(list, x.checkCustomService(s)...)

@@ -127,7 +127,7 @@ func (x *backends) selectsNothing(s *corev1.Service) bool {
 
 // checkSelectors reports Services that select nothing, if they get a verdict or if other pods have no Service.
 func (x *backends) checkSelectors(found *issue.Groups) {
-	judged := x.judgedServices()
+	judged := observe.JudgedServices(x.Evidence)
 	for i := range x.Cluster.Services {
 		s := &x.Cluster.Services[i]
 		if !x.selectsNothing(s) {

@@ -5,68 +5,14 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
-	"github.com/kelp-project/kelp/pkg/gateway/routing"
 	"github.com/kelp-project/kelp/pkg/health"
 )
-
-// judgedServices returns the Services that clients outside the cluster use, and those that the pods of a
-// site name in their variables. The verdict of a site covers its backends and the gateway.
-func (x *backends) judgedServices() (list []*corev1.Service) {
-	needed := sets.New[string]()
-	for _, w := range x.Cluster.Websites {
-		for _, b := range w.Backends {
-			if len(b.Endpoints) == 0 {
-				continue
-			}
-			if p := x.pods.Named(b.Namespace, b.Endpoints[0].Pod); p != nil {
-				needed.Insert(workloads.NamedServices(p)...)
-			}
-		}
-	}
-	for i := range x.Cluster.Services {
-		s := &x.Cluster.Services[i]
-		isPublic := s.Spec.Type == corev1.ServiceTypeLoadBalancer || s.Spec.Type == corev1.ServiceTypeNodePort
-		isWanted := isPublic || needed.Has(s.Namespace+"/"+s.Name)
-		if isWanted && observe.HasBackends(s) && s.Namespace != routing.Namespace {
-			list = append(list, s)
-		}
-	}
-	return list
-}
-
-// PodsOfJudgedServices returns the pods whose sockets JudgeServices needs.
-func PodsOfJudgedServices(e observe.Evidence) (list []*corev1.Pod) {
-	x := backendsOf(e)
-	for _, s := range x.judgedServices() {
-		list = append(list, x.pods.ReadyPodsOf(s)...)
-	}
-	return list
-}
-
-// NeedsSockets reports whether the sockets in the evidence omit a pod of a Service that gets a verdict, or
-// show such a Service without a pod that listens.
-func NeedsSockets(e observe.Evidence) bool {
-	x := backendsOf(e)
-	for _, s := range x.judgedServices() {
-		ready := x.pods.ReadyPodsOf(s)
-		for _, p := range ready {
-			if _, wasAsked := e.Sockets[p.UID]; !wasAsked {
-				return true
-			}
-		}
-		if state := x.stateOfPorts(s, ready); len(ready) > 0 && state != issue.Ready && state != issue.Unchecked {
-			return true
-		}
-	}
-	return false
-}
 
 // UnansweredServices returns the IDs of the Services for which it is still open whether they refuse
 // connections: their pods start or fail, or a node has not said where a pod listens.
@@ -78,7 +24,7 @@ func UnansweredServices(e observe.Evidence, verdicts issue.Verdicts) (ids []stri
 		}
 	}
 	x := backendsOf(e)
-	for _, s := range x.judgedServices() {
+	for _, s := range observe.JudgedServices(x.Evidence) {
 		ready := x.pods.ReadyPodsOf(s)
 		isUnanswered := slices.ContainsFunc(ready, func(p *corev1.Pod) bool { return e.Sockets[p.UID].Unanswered })
 		if isUnanswered && x.stateOfPorts(s, ready) != issue.Ready {
@@ -96,7 +42,7 @@ func JudgeServices(e observe.Evidence, ofWorkloads issue.Verdicts) (list issue.V
 		byID[v.ID()] = v
 	}
 	x := backendsOf(e)
-	for _, s := range x.judgedServices() {
+	for _, s := range observe.JudgedServices(x.Evidence) {
 		var pods []*corev1.Pod
 		for _, p := range x.pods.SelectedBy(s) {
 			if !podutil.IsPodTerminal(p) {

@@ -39,7 +39,7 @@ type Site struct {
 }
 
 // Needs are the lists without which nothing proves that a site works.
-var Needs = []string{"routes", "ingresses", "backends", "networkpolicies", "namespaces", "pods"}
+var Needs = []observe.Source{"routes", "ingresses", "backends", "networkpolicies", "namespaces", "pods"}
 
 // Judge returns the sites, sorted by namespace and name.
 func Judge(e observe.Evidence) (list []Site) {

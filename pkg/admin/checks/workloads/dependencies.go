@@ -76,33 +76,9 @@ func FirstDependency(e observe.Evidence, p *corev1.Pod) *corev1.Pod {
 	return nil
 }
 
-// NamedServices returns the Services that the variables of a pod have as addresses, as namespace/name. An alert
-// needs that much evidence, because the name of a Service can also occur by chance.
-func NamedServices(p *corev1.Pod) (list []string) {
-	for _, a := range addressesOf(p) {
-		list = append(list, cmp.Or(a.Namespace, p.Namespace)+"/"+a.Service)
-	}
-	return list
-}
-
-func addressesOf(p *corev1.Pod) (list []objects.Address) {
-	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
-		values := map[string]string{}
-		for _, variable := range c.Env {
-			values[variable.Name] = variable.Value
-		}
-		for _, variable := range c.Env {
-			if a, found := objects.AddressIn(variable.Name, values); found {
-				list = append(list, a)
-			}
-		}
-	}
-	return list
-}
-
 // AddressFaults returns why the addresses in the variables of a pod cannot answer it.
 func AddressFaults(e observe.Evidence, p *corev1.Pod) (list []string) {
-	for _, a := range addressesOf(p) {
+	for _, a := range references.AddressesOf(p) {
 		fault := CheckAddress(e, p, a)
 		if fault != "" && !slices.Contains(list, fault) {
 			list = append(list, fault)
@@ -122,7 +98,7 @@ func survivedFaults(e observe.Evidence, p *corev1.Pod) (list []string) {
 		if other.Namespace != p.Namespace || !podutil.IsPodReady(other) || IDOfPod(other) != IDOfPod(p) {
 			continue
 		}
-		for _, a := range addressesOf(other) {
+		for _, a := range references.AddressesOf(other) {
 			hasService := slices.ContainsFunc(e.Cluster.Services, func(s corev1.Service) bool {
 				return s.Name == a.Service && s.Namespace == cmp.Or(a.Namespace, p.Namespace)
 			})

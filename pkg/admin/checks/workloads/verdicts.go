@@ -21,7 +21,7 @@ import (
 const startPatience = 5 * time.Minute
 
 // Needs are the lists without which workloads cannot be judged.
-var Needs = []string{"pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs"}
+var Needs = []observe.Source{"pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs"}
 
 // Judged is the verdict about a workload, a Job or a CronJob.
 type Judged struct {

@@ -9,7 +9,6 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
@@ -71,7 +70,7 @@ func (g *graph) servicesCalledBy(w *node) []objects.Name {
 func (g *graph) hasAddressOf(client, server *node) bool {
 	p := corev1.Pod{Spec: client.template.Spec}
 	p.Namespace = client.name.Namespace
-	addresses := workloads.NamedServices(&p)
+	addresses := references.NamedServices(&p)
 	return slices.ContainsFunc(g.list(service, server.name.Namespace), func(n *node) bool {
 		return slices.Contains(addresses, n.name.Namespace+"/"+n.name.Name) && observe.Serves(n.Object.(*corev1.Service), server.template.Labels)
 	})

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -26,8 +25,9 @@ import (
 const (
 	// PageSize is the number of objects per request.
 	PageSize = 500
-	// maxPods limits the memory that a large cluster takes.
-	maxPods = 10_000
+	// These limit the memory that a large cluster takes.
+	maxPods   = 10_000
+	maxEvents = 20_000
 )
 
 // Client reads objects through the API server. The zero Client has no connection.
@@ -37,7 +37,10 @@ type Client struct {
 	dynamic dynamic.Interface
 	config  *rest.Config
 
-	namespace string // of workloads, "" for all
+	// Namespace limits the lists of workloads. It is "" for all namespaces.
+	Namespace string
+	// node is set on an agent, which may read only its own Node and pods.
+	node string
 }
 
 // Connect returns a client with kelp's own identity on a server, and with the identity of the node
@@ -55,7 +58,18 @@ func Connect(cfg config.Config, server bool) (Client, error) {
 	if err != nil {
 		return Client{}, err
 	}
-	return For(conf)
+	c, err := For(conf)
+	if !server {
+		c.node = cfg.Node.Name
+	}
+	return c, err
+}
+
+// For returns a client with the identity of a configuration. It sends no request.
+func For(conf *rest.Config) (Client, error) {
+	conf.WarningHandler = rest.NoWarnings{}
+	all, err := kubeclient.For(conf)
+	return Client{URL: conf.Host, Kube: all.Kube, dynamic: all.Dynamic, config: conf}, err
 }
 
 // ConnectAs returns a client of a server that has only the permissions of a user, unless that is empty.
@@ -68,8 +82,15 @@ func ConnectAs(cfg config.Config, user rest.ImpersonationConfig) (Client, error)
 	return For(conf)
 }
 
-// Nodes returns all nodes.
+// Nodes returns all nodes, or that of an agent.
 func (c Client) Nodes(ctx context.Context) ([]corev1.Node, error) {
+	if c.node != "" {
+		n, err := c.Kube.CoreV1().Nodes().Get(ctx, c.node, metav1.GetOptions{})
+		if err != nil {
+			return nil, err
+		}
+		return []corev1.Node{*n}, nil
+	}
 	list, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{ResourceVersion: "0"})
 	if err != nil {
 		return nil, err
@@ -80,25 +101,6 @@ func (c Client) Nodes(ctx context.Context) ([]corev1.Node, error) {
 // Addons returns the Addon objects of all namespaces.
 func (c Client) Addons(ctx context.Context) ([]apis.Addon, error) {
 	return own[apis.Addon](ctx, c, apis.Addons)
-}
-
-func (c Client) pods(ctx context.Context, opts metav1.ListOptions) ([]corev1.Pod, error) {
-	var all []corev1.Pod
-	opts.Limit = PageSize
-	for {
-		list, err := c.Kube.CoreV1().Pods(c.namespace).List(ctx, opts)
-		if err != nil {
-			return all, err
-		}
-		// The leader reports the faults of holders as those of their claims.
-		all = append(all, slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return apis.IsImageHolder(&p) })...)
-		if opts.Continue = list.Continue; opts.Continue == "" {
-			return all, nil
-		}
-		if len(all) >= maxPods {
-			return all, fmt.Errorf("only the first %d were read", len(all))
-		}
-	}
 }
 
 // own returns the objects of one of kelp's own resources.

@@ -2,17 +2,16 @@ package objects
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"maps"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 )
 
 // History has the further objects that tell what was changed in some namespaces. Kubernetes keeps all of
@@ -43,37 +42,27 @@ func (h History) Covers(namespace string) bool {
 // ReadHistory returns a History with a further namespace, but without its Settings. It omits what the user may
 // not list, and fails if any other request fails.
 func (c Client) ReadHistory(ctx context.Context, h History, namespace string) (History, error) {
-	r := &requests{errs: map[string]string{}}
-	add := func(resource string, request func() error) {
-		r.addUntimed(resource, func() error {
-			err := request()
-			if apierrors.IsForbidden(err) {
-				return nil
-			}
-			return err
-		})
+	var running errgroup.Group
+	start := func(read func() error) {
+		running.Go(func() error { return utilerrors.FilterOut(read(), apierrors.IsForbidden) })
 	}
-	all := metav1.ListOptions{}
+	r := request{ctx: ctx}
 	core := c.Kube.CoreV1()
 	rbac := c.Kube.RbacV1()
-	add("controllerrevisions", listInto(ctx, &h.Revisions, c.Kube.AppsV1().ControllerRevisions(namespace), all))
-	add("services", listInto(ctx, &h.Services, core.Services(namespace), all))
-	add("networkpolicies", listInto(ctx, &h.Policies, c.Kube.NetworkingV1().NetworkPolicies(namespace), all))
-	add("serviceaccounts", listInto(ctx, &h.Accounts, core.ServiceAccounts(namespace), all))
-	add("resourcequotas", listInto(ctx, &h.Quotas, core.ResourceQuotas(namespace), all))
-	add("limitranges", listInto(ctx, &h.LimitRanges, core.LimitRanges(namespace), all))
-	add("roles", listInto(ctx, &h.Roles, rbac.Roles(namespace), all))
-	add("rolebindings", listInto(ctx, &h.Bindings, rbac.RoleBindings(namespace), all))
+	start(func() error { return all(r, &h.Revisions, c.Kube.AppsV1().ControllerRevisions(namespace)) })
+	start(func() error { return all(r, &h.Services, core.Services(namespace)) })
+	start(func() error { return all(r, &h.Policies, c.Kube.NetworkingV1().NetworkPolicies(namespace)) })
+	start(func() error { return all(r, &h.Accounts, core.ServiceAccounts(namespace)) })
+	start(func() error { return all(r, &h.Quotas, core.ResourceQuotas(namespace)) })
+	start(func() error { return all(r, &h.LimitRanges, core.LimitRanges(namespace)) })
+	start(func() error { return all(r, &h.Roles, rbac.Roles(namespace)) })
+	start(func() error { return all(r, &h.Bindings, rbac.RoleBindings(namespace)) })
 	if len(h.Namespaces) == 0 {
 		ofUsers := metav1.ListOptions{LabelSelector: "kubernetes.io/bootstrapping!=rbac-defaults"}
-		add("clusterroles", listInto(ctx, &h.ClusterRoles, rbac.ClusterRoles(), ofUsers))
-		add("clusterrolebindings", listInto(ctx, &h.ClusterBindings, rbac.ClusterRoleBindings(), ofUsers))
+		start(func() error { return listInto(ctx, &h.ClusterRoles, rbac.ClusterRoles(), ofUsers, 0) })
+		start(func() error { return listInto(ctx, &h.ClusterBindings, rbac.ClusterRoleBindings(), ofUsers, 0) })
 	}
-	r.running.Wait()
-	var errs []error
-	for _, resource := range slices.Sorted(maps.Keys(r.errs)) {
-		errs = append(errs, fmt.Errorf("list %s: %s", resource, r.errs[resource]))
-	}
+	err := running.Wait()
 	h.Namespaces = append(h.Namespaces, namespace)
-	return h, errors.Join(errs...)
+	return h, err
 }
