@@ -43,7 +43,7 @@ func run(e observe.Evidence, checks []check) (list []issue.Issue) {
 
 // Diagnose returns what is wrong according to the evidence.
 func Diagnose(e observe.Evidence) Report {
-	e = e.WithoutLeaving()
+	e = e.WithoutLeaving().Indexed()
 	r := Report{Node: e.Config.Node.Name, Time: e.Now, Concerns: judge.All(e).Concerns()}
 	list := append(judge.Check(e), run(e, machineAdvice)...)
 	if e.API.Available() {

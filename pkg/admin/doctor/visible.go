@@ -13,6 +13,7 @@ import (
 // DiagnoseVisible returns the problems of nodes and pods. It calls nothing good, because it has only what
 // these report about themselves.
 func DiagnoseVisible(v observe.Visible) Report {
+	v.Evidence = v.Indexed()
 	r := Report{Node: v.API.URL, Time: v.Now, Partial: true}
 	if len(v.Cluster.Nodes) > 0 {
 		r.Findings = nodes.Check(v.Evidence)

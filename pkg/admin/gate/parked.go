@@ -7,6 +7,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 // parkedServices returns the Services whose owner has deleted their workloads or scaled them to zero, as
@@ -18,11 +19,11 @@ func parkedServices(e observe.Evidence) map[string]bool {
 			wanted[w.Namespace] = append(wanted[w.Namespace], w)
 		}
 	}
-	pods := e.IndexPods()
+	pods := e.Graph()
 	parked := map[string]bool{}
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
-		hasWorkload := slices.ContainsFunc(wanted[s.Namespace], func(w workloads.Workload) bool { return observe.Serves(s, w.PodLabels) })
+		hasWorkload := slices.ContainsFunc(wanted[s.Namespace], func(w workloads.Workload) bool { return objects.Serves(s, w.PodLabels) })
 		hasPod := slices.ContainsFunc(pods.SelectedBy(s), func(p *corev1.Pod) bool { return p.DeletionTimestamp == nil })
 		parked[s.Namespace+"/"+s.Name] = len(s.Spec.Selector) > 0 && !hasWorkload && !hasPod
 	}

@@ -50,7 +50,7 @@ func portsOf(e observe.Evidence, verdicts []issue.Verdict) (list []port) {
 		counts[v.ID()] = !v.Silenced
 	}
 	unsteady := unsteadyPods(e, verdicts)
-	pods := e.IndexPods()
+	pods := e.Graph()
 	parked := parkedServices(e)
 	gateway := port{Seen: cluster.Seen{Application: frontDoor}}
 	for i := range e.Cluster.Services {

@@ -20,7 +20,7 @@ import (
 
 // All returns the verdicts about the cluster. On an agent, it returns only that about this machine.
 func All(e observe.Evidence) issue.Verdicts {
-	e = e.WithoutLeaving()
+	e = e.WithoutLeaving().Indexed()
 	if !e.Server && (e.API.Err != "" || e.Lacks("nodes")) {
 		return append(nodes.Judge(e), unchecked("API", "the Node of this machine"))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/health"
@@ -68,6 +69,7 @@ type Evidence struct {
 	Sockets map[types.UID]PodSockets
 
 	options Options
+	graph   *references.Graph
 }
 
 // IsOfServerProcess reports whether kelp itself has collected the evidence, and so has not asked for its status.

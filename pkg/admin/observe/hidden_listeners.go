@@ -42,7 +42,7 @@ func HiddenBy(c objects.Cluster, node string, l preflight.Listener) *corev1.Serv
 			continue
 		}
 		onHost := func(p corev1.Pod) bool {
-			return p.Spec.HostNetwork && p.Namespace == s.Namespace && Serves(s, p.Labels)
+			return p.Spec.HostNetwork && p.Namespace == s.Namespace && objects.Serves(s, p.Labels)
 		}
 		if mayBeBackend := len(s.Spec.Selector) == 0 || slices.ContainsFunc(c.Pods, onHost); !mayBeBackend {
 			return s

@@ -6,9 +6,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
@@ -35,21 +36,8 @@ func (e Evidence) PodsByNamespace() map[string][]*corev1.Pod {
 	return pods
 }
 
-// ControllerOf returns the controller of an object, or the zero value.
-func ControllerOf(o metav1.Object) metav1.OwnerReference {
-	if ref := metav1.GetControllerOfNoCopy(o); ref != nil {
-		return *ref
-	}
-	return metav1.OwnerReference{}
-}
-
 // PodName returns the name of a pod for the text of a finding.
 func PodName(p *corev1.Pod) string { return "pod " + p.Namespace + "/" + p.Name }
-
-// Serves reports whether a Service selects pods with these labels.
-func Serves(s *corev1.Service, podLabels labels.Set) bool {
-	return len(s.Spec.Selector) > 0 && labels.ValidatedSetSelector(s.Spec.Selector).Matches(podLabels)
-}
 
 // claimsOfPod returns the claims of a pod, as namespace/name.
 func claimsOfPod(p *corev1.Pod) (claims []string) {
@@ -98,3 +86,21 @@ func DownMachines(e Evidence) sets.Set[string] {
 func (e Evidence) EnforcesPolicies() bool {
 	return e.Config.Network.Backend != config.BackendNone && !e.Config.Disabled(names.NetworkPolicy)
 }
+
+// Graph returns the graph of the objects.
+func (e Evidence) Graph() *references.Graph {
+	if e.graph != nil {
+		return e.graph
+	}
+	cluster := e.Cluster
+	return references.NewGraph(&cluster)
+}
+
+// Indexed returns evidence that builds its Graph only once. Its objects must not change any more.
+func (e Evidence) Indexed() Evidence {
+	e.graph = e.Graph()
+	return e
+}
+
+// OwnerOf returns the workload of a pod.
+func (e Evidence) OwnerOf(p *corev1.Pod) objects.Name { return e.Graph().OwnerOf(p) }

@@ -12,6 +12,7 @@ import (
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/cluster/failover"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
@@ -44,6 +45,7 @@ type PlacedPod struct {
 
 // placement indexes the objects that decide whether a pod moves.
 type placement struct {
+	graph  *references.Graph
 	nodes  []*corev1.Node
 	owners map[types.UID]failover.Owners // by ReplicaSet
 	shared map[string]bool               // claims that several nodes can mount
@@ -55,7 +57,7 @@ func PlacePods(c objects.Cluster) map[string][]PlacedPod {
 	byNode := map[string][]PlacedPod{}
 	for i := range c.Pods {
 		p := &c.Pods[i]
-		kind := ControllerOf(p).Kind
+		kind := objects.ControllerOf(p).Kind
 		isDaemon := kind == "DaemonSet" && p.Namespace != routing.Namespace
 		if p.Spec.NodeName != "" && !podutil.IsPodTerminal(p) && !isDaemon && kind != "Node" {
 			byNode[p.Spec.NodeName] = append(byNode[p.Spec.NodeName], index.place(p))
@@ -65,7 +67,7 @@ func PlacePods(c objects.Cluster) map[string][]PlacedPod {
 }
 
 func newPlacement(c objects.Cluster) placement {
-	x := placement{owners: map[types.UID]failover.Owners{}, shared: map[string]bool{}}
+	x := placement{graph: references.NewGraph(&c), owners: map[types.UID]failover.Owners{}, shared: map[string]bool{}}
 	for i := range c.Nodes {
 		x.nodes = append(x.nodes, &c.Nodes[i])
 	}
@@ -75,7 +77,7 @@ func newPlacement(c objects.Cluster) placement {
 	}
 	for i := range c.ReplicaSets {
 		set := &c.ReplicaSets[i]
-		x.owners[set.UID] = failover.Owners{ReplicaSet: set, Deployment: deployments[ControllerOf(set).UID]}
+		x.owners[set.UID] = failover.Owners{ReplicaSet: set, Deployment: deployments[objects.ControllerOf(set).UID]}
 	}
 	for _, pv := range c.Volumes {
 		many := slices.Contains(pv.Spec.AccessModes, corev1.ReadWriteMany) || slices.Contains(pv.Spec.AccessModes, corev1.ReadOnlyMany)
@@ -87,11 +89,11 @@ func newPlacement(c objects.Cluster) placement {
 }
 
 func (x placement) place(p *corev1.Pod) PlacedPod {
-	controller := ControllerOf(p)
+	controller := objects.ControllerOf(p)
 	owners := x.owners[controller.UID]
 	toleration, expires := unreachableToleration(p)
 	placed := PlacedPod{
-		Name: p.Namespace + "/" + p.Name, Workload: workloadOf(p, owners), Ready: podutil.IsPodReady(p), Deleted: p.DeletionTimestamp != nil,
+		Name: p.Namespace + "/" + p.Name, Workload: workloadOf(p, x.graph.OwnerOf(p)), Ready: podutil.IsPodReady(p), Deleted: p.DeletionTimestamp != nil,
 		Early: failover.WhyPodStays(p, owners, x.nodes) == "", Toleration: toleration, Claims: claimsOfPod(p),
 	}
 	pinned := owners.ReplicaSet != nil && owners.ReplicaSet.Spec.Template.Spec.NodeName != ""
@@ -110,18 +112,16 @@ func (x placement) place(p *corev1.Pod) PlacedPod {
 	return placed
 }
 
-func workloadOf(p *corev1.Pod, owners failover.Owners) string {
-	switch controller := ControllerOf(p); {
+func workloadOf(p *corev1.Pod, owner objects.Name) string {
+	switch {
 	case p.Namespace == metav1.NamespaceSystem && p.Labels["k8s-app"] == "kube-dns":
 		return dnsWorkload
 	case p.Namespace == routing.Namespace:
 		return GatewayWorkload
-	case owners.Deployment != nil:
-		return "Deployment " + p.Namespace + "/" + owners.Deployment.Name
-	case controller.Kind != "":
-		return controller.Kind + " " + p.Namespace + "/" + controller.Name
+	case owner.Kind == "Pod":
+		return PodName(p)
 	}
-	return PodName(p)
+	return owner.String()
 }
 
 // unreachableToleration returns how long Kubernetes leaves a pod on an unreachable node. The first

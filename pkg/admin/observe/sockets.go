@@ -35,7 +35,7 @@ func HasBackends(s *corev1.Service) bool {
 // podsWithClients returns the ready pods behind all Services, and the running pods with a host port or with a
 // probe that may be failing.
 func podsWithClients(e Evidence) (list []*corev1.Pod) {
-	pods := e.IndexPods()
+	pods := e.Graph()
 	for i := range e.Cluster.Services {
 		if s := &e.Cluster.Services[i]; HasBackends(s) {
 			list = append(list, pods.ReadyPodsOf(s)...)
@@ -103,7 +103,7 @@ func readSockets(ctx context.Context, e Evidence, found *Evidence) {
 		return
 	}
 	var pods []*corev1.Pod
-	index := e.IndexPods()
+	index := e.Graph()
 	for _, s := range JudgedServices(e) {
 		pods = append(pods, index.ReadyPodsOf(s)...)
 	}
@@ -112,7 +112,7 @@ func readSockets(ctx context.Context, e Evidence, found *Evidence) {
 
 // lacksSockets reports whether a pod of such a Service was not asked, or all of its pods refuse it.
 func lacksSockets(e Evidence) bool {
-	index := e.IndexPods()
+	index := e.Graph()
 	for _, s := range JudgedServices(e) {
 		ready := index.ReadyPodsOf(s)
 		isClosed := len(ready) > 0
@@ -134,14 +134,14 @@ func lacksSockets(e Evidence) bool {
 // JudgedServices returns the Services that clients outside the cluster use, and those that the pods of a
 // site name in their variables. The verdict of a site covers its backends and the gateway.
 func JudgedServices(e Evidence) (list []*corev1.Service) {
-	pods := e.IndexPods()
+	pods := e.Graph()
 	needed := sets.New[string]()
 	for _, w := range e.Cluster.Websites {
 		for _, b := range w.Backends {
 			if len(b.Endpoints) == 0 {
 				continue
 			}
-			if p := pods.Named(b.Namespace, b.Endpoints[0].Pod); p != nil {
+			if p := pods.Pod(b.Namespace, b.Endpoints[0].Pod); p != nil {
 				needed.Insert(references.NamedServices(p)...)
 			}
 		}

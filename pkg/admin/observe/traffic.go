@@ -74,7 +74,7 @@ func readTraffic(ctx context.Context, e Evidence, found *Evidence) {
 func ReadyGateways(c objects.Cluster) (pods []*corev1.Pod) {
 	for i := range c.Pods {
 		p := &c.Pods[i]
-		if p.Namespace == routing.Namespace && ControllerOf(p).Name == names.Gateway && podutil.IsPodReady(p) {
+		if p.Namespace == routing.Namespace && objects.ControllerOf(p).Name == names.Gateway && podutil.IsPodReady(p) {
 			pods = append(pods, p)
 		}
 	}

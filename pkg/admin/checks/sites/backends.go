@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/gateway/policy"
 )
 
@@ -25,7 +26,7 @@ const (
 // backends is the evidence with indexes of its objects.
 type backends struct {
 	observe.Evidence
-	pods      *observe.PodIndex
+	pods      *references.Graph
 	services  map[string]*corev1.Service             // by namespace/name
 	workloads map[string][]workloads.Workload        // by namespace
 	slices    map[string][]discoveryv1.EndpointSlice // only custom ones, by namespace/service
@@ -39,7 +40,7 @@ type backends struct {
 func backendsOf(e observe.Evidence) *backends {
 	x := &backends{
 		Evidence:     e,
-		pods:         e.IndexPods(),
+		pods:         e.Graph(),
 		services:     map[string]*corev1.Service{},
 		workloads:    map[string][]workloads.Workload{},
 		slices:       map[string][]discoveryv1.EndpointSlice{},
@@ -77,7 +78,7 @@ func (x *backends) check(b objects.Backend, unreachable bool) (found []issue.Iss
 		if !to.Ready || lacksPort {
 			continue
 		}
-		pod := x.pods.Named(b.Namespace, to.Pod)
+		pod := x.pods.Pod(b.Namespace, to.Pod)
 		if pod == nil {
 			return nil
 		}

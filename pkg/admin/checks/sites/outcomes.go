@@ -129,7 +129,7 @@ func (x *backends) gatewayFaults(w objects.Website) (reasons []string) {
 func (x *backends) readyPods(w objects.Website) (pods []*corev1.Pod) {
 	for _, b := range w.Backends {
 		for _, to := range b.Endpoints {
-			p := x.pods.Named(b.Namespace, to.Pod)
+			p := x.pods.Pod(b.Namespace, to.Pod)
 			if to.Ready && p != nil {
 				pods = append(pods, p)
 			}

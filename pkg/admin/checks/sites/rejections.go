@@ -47,7 +47,7 @@ func (x *backends) errorPage(w objects.Website, status int) *issue.PageSource {
 		return nil
 	}
 	for _, to := range w.Backends[0].Endpoints {
-		pod := x.pods.Named(w.Backends[0].Namespace, to.Pod)
+		pod := x.pods.Pod(w.Backends[0].Namespace, to.Pod)
 		ip, _ := netip.ParseAddr(to.IP) // no network contains an invalid one
 		inPodNetwork := slices.ContainsFunc(x.Config.Network.ClusterCIDRs, func(n netip.Prefix) bool { return n.Contains(ip) })
 		if !to.Ready || !inPodNetwork || pod == nil || pod.Status.PodIP != to.IP {

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 )
 
@@ -28,7 +29,7 @@ func (x *backends) withoutEndpoints(s *corev1.Service) issue.Issue {
 		return f.Follows(workloads.PodsDown(p))
 	}
 	for _, w := range x.workloads[s.Namespace] {
-		if !observe.Serves(s, w.PodLabels) {
+		if !objects.Serves(s, w.PodLabels) {
 			continue
 		}
 		if w.Wanted == 0 && w.Kind != "DaemonSet" {
@@ -92,7 +93,7 @@ func (x *backends) likelySelectors(s *corev1.Service) []string {
 	}
 	for i := range x.Cluster.Pods {
 		p := &x.Cluster.Pods[i]
-		if p.Namespace != s.Namespace || p.Status.Phase != corev1.PodRunning || observe.ControllerOf(p).Kind == "Job" || taken.Has(p) {
+		if p.Namespace != s.Namespace || p.Status.Phase != corev1.PodRunning || objects.ControllerOf(p).Kind == "Job" || taken.Has(p) {
 			continue
 		}
 		values := labels.Set{}
@@ -118,7 +119,7 @@ func (x *backends) selectsNothing(s *corev1.Service) bool {
 		return false
 	}
 	for _, w := range x.workloads[s.Namespace] {
-		if observe.Serves(s, w.PodLabels) {
+		if objects.Serves(s, w.PodLabels) {
 			return false
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
@@ -77,11 +76,11 @@ func (x *backends) judgeEmptyService(s *corev1.Service) issue.Verdict {
 func (x *backends) judgeService(s *corev1.Service, pods []*corev1.Pod, ofWorkloads map[string]issue.Verdict) issue.Verdict {
 	v := newServiceVerdict(s)
 	for _, p := range pods {
-		v.Silenced = v.Silenced || objects.Silenced(p) || ofWorkloads[workloads.IDOfPod(p)].Silenced
+		v.Silenced = v.Silenced || objects.Silenced(p) || ofWorkloads[x.OwnerOf(p).ID()].Silenced
 	}
 	name := fmt.Sprintf("Service %s/%s", s.Namespace, s.Name)
 	ready := x.pods.ReadyPodsOf(s)
-	broken := slices.IndexFunc(pods, func(p *corev1.Pod) bool { return ofWorkloads[workloads.IDOfPod(p)].State == issue.Failing })
+	broken := slices.IndexFunc(pods, func(p *corev1.Pod) bool { return ofWorkloads[x.OwnerOf(p).ID()].State == issue.Failing })
 	isolating := x.isolatingPolicies(s, ready)
 	lacksAddress := s.Spec.Type == corev1.ServiceTypeLoadBalancer && len(s.Status.LoadBalancer.Ingress) == 0
 	var unserved string

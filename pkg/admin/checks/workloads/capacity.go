@@ -24,7 +24,7 @@ type Capacity struct {
 // Capacities describes the workloads that should keep running.
 func Capacities(e observe.Evidence) (list []Capacity) {
 	down := downNodes(e)
-	for _, w := range workloadsWithPods(e.Cluster) {
+	for _, w := range workloadsWithPods(e) {
 		list = append(list, Capacity{
 			ID: newWorkloadVerdict(w.Kind, w).ID(), Wanted: int(w.Wanted), Serving: tallyPods(e, w, down).serving, RollingOut: w.rollingOut, Pods: w.pods,
 		})

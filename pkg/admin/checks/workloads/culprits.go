@@ -105,7 +105,7 @@ func killedCulprit(e observe.Evidence, n *corev1.Node) (f issue.Issue, workload 
 			continue
 		}
 		last = at
-		workload = workloadOfPod(p).String()
+		workload = e.OwnerOf(p).String()
 		text := fmt.Sprintf("node %s ran out of memory: %s probably used the most", n.Name, workload)
 		cause := fmt.Sprintf("the kernel killed a container of %s %s ago", observe.PodName(p), duration.HumanDuration(e.Now.Sub(at)))
 		f = issue.NewWarning(issue.SubjectPods, text, cause, culpritAdvice[issue.Memory])

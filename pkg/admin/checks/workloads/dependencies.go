@@ -24,13 +24,15 @@ func Refused(p *corev1.Pod) issue.Fact {
 func RefusedOther(p *corev1.Pod) issue.Fact { return issue.Fact("other refusals of " + owner(p)) }
 
 // SeeNotes returns the detail of a failure whose pod has notes that may explain it.
-func SeeNotes(p *corev1.Pod) string { return "see also the notes about " + OfPod(p).String() }
+func SeeNotes(e observe.Evidence, p *corev1.Pod) string {
+	return "see also the notes about " + e.OwnerOf(p).String()
+}
 
 // Suspects returns what a failing pod depends on: what kelp refuses it, and the Services that it names.
 // Many applications log nothing about these. Set them only on a finding that has no cause of its own,
 // such as an exit status or a failed probe.
 func Suspects(e observe.Evidence, p *corev1.Pod) []issue.Suspect {
-	list := []issue.Suspect{{Fact: Refused(p)}, {Fact: RefusedOther(p), Hint: SeeNotes(p)}}
+	list := []issue.Suspect{{Fact: Refused(p)}, {Fact: RefusedOther(p), Hint: SeeNotes(e, p)}}
 	survived := survivedFaults(e, p)
 	for _, fault := range AddressFaults(e, p) {
 		if slices.Contains(survived, fault) {
@@ -65,10 +67,10 @@ func Dependencies(e observe.Evidence, p *corev1.Pod) (list []*corev1.Service) {
 // often logs why it refuses an application that itself logs nothing.
 func FirstDependency(e observe.Evidence, p *corev1.Pod) *corev1.Pod {
 	for _, s := range Dependencies(e, p) {
-		if s.Namespace != p.Namespace || observe.Serves(s, p.Labels) {
+		if s.Namespace != p.Namespace || objects.Serves(s, p.Labels) {
 			continue
 		}
-		at := slices.IndexFunc(e.Cluster.Pods, func(to corev1.Pod) bool { return to.Namespace == s.Namespace && observe.Serves(s, to.Labels) })
+		at := slices.IndexFunc(e.Cluster.Pods, func(to corev1.Pod) bool { return to.Namespace == s.Namespace && objects.Serves(s, to.Labels) })
 		if at >= 0 {
 			return &e.Cluster.Pods[at]
 		}
@@ -95,7 +97,7 @@ func survivedFaults(e observe.Evidence, p *corev1.Pod) (list []string) {
 	}
 	for i := range e.Cluster.Pods {
 		other := &e.Cluster.Pods[i]
-		if other.Namespace != p.Namespace || !podutil.IsPodReady(other) || IDOfPod(other) != IDOfPod(p) {
+		if other.Namespace != p.Namespace || !podutil.IsPodReady(other) || e.OwnerOf(other).ID() != e.OwnerOf(p).ID() {
 			continue
 		}
 		for _, a := range references.AddressesOf(other) {
@@ -165,9 +167,9 @@ func checkService(e observe.Evidence, from *corev1.Pod, s *corev1.Service, port 
 		return "that Service has no port " + port
 	}
 	hasPod := slices.ContainsFunc(e.Cluster.Pods, func(p corev1.Pod) bool {
-		return p.Namespace == s.Namespace && observe.Serves(s, p.Labels) && podutil.IsPodReady(&p)
+		return p.Namespace == s.Namespace && objects.Serves(s, p.Labels) && podutil.IsPodReady(&p)
 	})
-	isOwn := from.Namespace == s.Namespace && observe.Serves(s, from.Labels) // then that is an effect of its failure
+	isOwn := from.Namespace == s.Namespace && objects.Serves(s, from.Labels) // then that is an effect of its failure
 	if !hasPod && !isOwn {
 		return "that Service has no ready pod" + stoppedBackend(e, s)
 	}
@@ -178,7 +180,7 @@ func checkService(e observe.Evidence, from *corev1.Pod, s *corev1.Service, port 
 func stoppedBackend(e observe.Evidence, s *corev1.Service) string {
 	for _, w := range List(e.Cluster) {
 		isStopped := w.Wanted == 0 && w.Kind != "DaemonSet"
-		if isStopped && w.Namespace == s.Namespace && observe.Serves(s, w.PodLabels) {
+		if isStopped && w.Namespace == s.Namespace && objects.Serves(s, w.PodLabels) {
 			return ": " + w.String() + " is scaled to 0"
 		}
 	}

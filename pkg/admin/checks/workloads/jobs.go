@@ -38,7 +38,7 @@ func judgeJobs(e observe.Evidence) (list []Judged) {
 	for i := range e.Cluster.Jobs {
 		job := &e.Cluster.Jobs[i]
 		run, failed := checkJob(e, job, pods[job.Namespace+"/"+job.Name])
-		cron := crons[observe.ControllerOf(job).UID]
+		cron := crons[objects.ControllerOf(job).UID]
 		switch {
 		case !failed:
 		case cron == nil:
@@ -78,26 +78,14 @@ func failedRun(kind string, o metav1.Object, code health.Code, run runFailure) J
 	return v
 }
 
-// cronJobOf returns the UID of the CronJob that has started a pod, or "".
-func cronJobOf(e observe.Evidence, p *corev1.Pod) string {
-	controller := observe.ControllerOf(p)
-	for i := range e.Cluster.Jobs {
-		job := &e.Cluster.Jobs[i]
-		if controller.Kind == "Job" && job.Name == controller.Name && job.Namespace == p.Namespace {
-			return string(observe.ControllerOf(job).UID)
-		}
-	}
-	return ""
-}
-
 func newestPodsOfJobs(e observe.Evidence) map[string]*corev1.Pod {
 	newest := map[string]*corev1.Pod{}
 	for i := range e.Cluster.Pods {
 		p := &e.Cluster.Pods[i]
-		if observe.ControllerOf(p).Kind != "Job" {
+		if objects.ControllerOf(p).Kind != "Job" {
 			continue
 		}
-		job := p.Namespace + "/" + observe.ControllerOf(p).Name
+		job := p.Namespace + "/" + objects.ControllerOf(p).Name
 		if newest[job] == nil || newest[job].CreationTimestamp.Before(&p.CreationTimestamp) {
 			newest[job] = p
 		}

@@ -34,7 +34,7 @@ func lostPods(e observe.Evidence) map[string][]lostPod {
 	workloads := map[types.UID]string{}
 	for i := range e.Cluster.Pods {
 		p := &e.Cluster.Pods[i]
-		workloads[p.UID] = workloadOfPod(p).String()
+		workloads[p.UID] = e.OwnerOf(p).String()
 		if at := lastChange(p); ruleOf[p.Status.Reason].treatment == endsPod && e.Now.Sub(at) < maxHistory {
 			seen[p.UID] = true
 			once := series{count: 1, first: at, last: at, reason: p.Status.Reason, message: p.Status.Message}

@@ -13,6 +13,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 // isOutdated reports whether a pod that does not work would come back with a newer template of its
@@ -21,7 +22,7 @@ import (
 // Upstream (Kubernetes 1.37): the controller waits for a pod to be ready before it replaces it. Remove
 // this when it no longer does. TestWorkloadIsJudgedByItsHistory covers the advice.
 func isOutdated(e observe.Evidence, p *corev1.Pod) bool {
-	controller := observe.ControllerOf(p)
+	controller := objects.ControllerOf(p)
 	i := slices.IndexFunc(e.Cluster.StatefulSets, func(s appsv1.StatefulSet) bool { return s.Namespace == p.Namespace && s.Name == controller.Name })
 	if controller.Kind != "StatefulSet" || i < 0 || podutil.IsPodReady(p) || p.DeletionTimestamp != nil || nodeNotReady(e, p) {
 		return false
@@ -53,7 +54,7 @@ func isHeldBack(set *appsv1.StatefulSet, p *corev1.Pod) bool {
 func asOutdated(f issue.Issue, p *corev1.Pod) issue.Issue {
 	f.Details = []string{"with the old template: " + f.Cause}
 	f.Suspects = nil
-	f.Cause = "the pod still has an old template of StatefulSet " + observe.ControllerOf(p).Name + ", and Kubernetes has not replaced it"
+	f.Cause = "the pod still has an old template of StatefulSet " + objects.ControllerOf(p).Name + ", and Kubernetes has not replaced it"
 	f.Next = []string{suggest.Deleting("to delete the pod with its logs and emptyDirs, but not its claims", suggest.Kubectl(p, "delete", "pod", p.Name))}
 	return f
 }

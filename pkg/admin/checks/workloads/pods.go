@@ -35,7 +35,7 @@ func CheckPods(e observe.Evidence) []issue.Issue {
 		if f, kind := checkPod(e, p); kind != "" {
 			key := causeKey(e, p, kind)
 			f.Cause = cmp.Or(milliMemory(p), f.Cause)
-			f.Name = ownerName(e, p)
+			f.Name = e.OwnerOf(p).String()
 			if kind != "stranded" && isOutdated(e, p) {
 				key = owner(p) + " outdated"
 				f = asOutdated(f, p)
@@ -58,7 +58,10 @@ func CheckPods(e observe.Evidence) []issue.Issue {
 
 // causeKey returns the same key for the pods whose problems have the same cause.
 func causeKey(e observe.Evidence, p *corev1.Pod, kind string) string {
-	controller := cmp.Or(cronJobOf(e, p), owner(p))
+	controller := owner(p)
+	if workload := e.OwnerOf(p); workload.Kind == "CronJob" {
+		controller = workload.String()
+	}
 	switch {
 	case strings.HasPrefix(kind, missingKind), strings.HasPrefix(kind, unschedulableKind):
 		return kind

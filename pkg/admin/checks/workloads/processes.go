@@ -48,7 +48,7 @@ func ofProcessEvent(e observe.Evidence, v *corev1.Event) (f issue.Issue, found b
 	l := lostPod{namespace: v.Namespace, name: v.InvolvedObject.Name}
 	isCurrent := false
 	if i := slices.IndexFunc(e.Cluster.Pods, func(p corev1.Pod) bool { return observe.IsAbout(v, &p) }); i >= 0 {
-		l.workload = workloadOfPod(&e.Cluster.Pods[i]).String()
+		l.workload = e.OwnerOf(&e.Cluster.Pods[i]).String()
 		isCurrent = !podutil.IsPodTerminal(&e.Cluster.Pods[i]) && e.Now.Sub(observe.EventTime(v)) < processNotice
 	}
 	workload := l.owner(e)

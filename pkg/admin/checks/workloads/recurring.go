@@ -32,7 +32,7 @@ func checkRecurring(e observe.Evidence, g *issue.Groups) {
 	known := indexObjects(e.Cluster)
 	for i := range e.Cluster.Events {
 		v := &e.Cluster.Events[i]
-		object, counts := known.subjectOf(v)
+		object, counts := known.subjectOf(e, v)
 		if !counts {
 			continue
 		}
@@ -78,7 +78,7 @@ func byName[T any](list []T) map[string]metav1.Object {
 }
 
 // subjectOf returns the object for which an event counts. For a pod, that is its workload.
-func (x objectIndex) subjectOf(v *corev1.Event) (object string, counts bool) {
+func (x objectIndex) subjectOf(e observe.Evidence, v *corev1.Event) (object string, counts bool) {
 	about := v.InvolvedObject
 	name := about.Namespace + "/" + about.Name
 	ofKind, listed := x[about.Kind]
@@ -90,7 +90,7 @@ func (x objectIndex) subjectOf(v *corev1.Event) (object string, counts bool) {
 		return "", false
 	}
 	if p, isPod := o.(*corev1.Pod); isPod {
-		return workloadOfPod(p).String(), troublesPod(v, p)
+		return e.OwnerOf(p).String(), troublesPod(v, p)
 	}
 	// Other controllers use reasons such as Failed, too, and nothing judges the state of their objects.
 	how := ruleOf[v.Reason].treatment

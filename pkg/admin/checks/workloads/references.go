@@ -60,7 +60,7 @@ func checkReferences(e observe.Evidence, g *issue.Groups) {
 			consequence = "cannot start"
 		}
 		for _, b := range references.Follow(&e.Cluster, links) {
-			addBreak(g, b.WithSettings(e.Config), p.Namespace, ownerName(e, p), consequence)
+			addBreak(g, b.WithSettings(e.Config), p.Namespace, e.OwnerOf(p).String(), consequence)
 		}
 	}
 	for _, t := range references.Templates(&e.Cluster) {
@@ -107,16 +107,4 @@ func UnboundClaim(e observe.Evidence, c *corev1.PersistentVolumeClaim) issue.Iss
 	f := issue.NewProblem(issue.SubjectVolumes, name+" is not bound", cause, slices.Concat(next, []string{suggest.Describe("pvc", c)})...)
 	f.Name = name
 	return f
-}
-
-// ownerName returns the kind and the name of the workload or the CronJob of a pod.
-func ownerName(e observe.Evidence, p *corev1.Pod) string {
-	if uid := cronJobOf(e, p); uid != "" {
-		for i := range e.Cluster.CronJobs {
-			if o := &e.Cluster.CronJobs[i]; string(o.UID) == uid {
-				return "CronJob " + o.Namespace + "/" + o.Name
-			}
-		}
-	}
-	return workloadOfPod(p).String()
 }

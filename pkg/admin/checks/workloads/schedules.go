@@ -113,7 +113,7 @@ func oldestRun(e observe.Evidence, cron *batchv1.CronJob) (oldest *batchv1.Job, 
 	for i := range e.Cluster.Jobs {
 		job := &e.Cluster.Jobs[i]
 		switch {
-		case job.Namespace != cron.Namespace, observe.ControllerOf(job).UID != cron.UID:
+		case job.Namespace != cron.Namespace, objects.ControllerOf(job).UID != cron.UID:
 		case job.Status.CompletionTime != nil:
 			usual = max(usual, job.Status.CompletionTime.Sub(job.CreationTimestamp.Time))
 		case !slices.ContainsFunc(cron.Status.Active, func(r corev1.ObjectReference) bool { return r.Name == job.Name }):

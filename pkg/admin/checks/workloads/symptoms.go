@@ -38,7 +38,7 @@ var symptoms = map[string]string{
 // Trouble returns a sentence about the workload of a pod that is not ready, such as "Deployment shop/web
 // keeps crashing". It quotes no error and no log of a container, so alerts may contain it.
 func Trouble(e observe.Evidence, p *corev1.Pod) string {
-	return workloadOfPod(p).String() + " " + symptomOf(e, p)
+	return e.OwnerOf(p).String() + " " + symptomOf(e, p)
 }
 
 // RootOf returns the value of Finding.Root for a pod that is not ready.

@@ -40,7 +40,7 @@ func newWorkloadVerdict(kind string, o metav1.Object) Judged {
 func Judge(e observe.Evidence) (list []Judged) {
 	down := downNodes(e)
 	lost := lostPods(e)
-	for _, w := range workloadsWithPods(e.Cluster) {
+	for _, w := range workloadsWithPods(e) {
 		if w.Wanted > 0 && w.DeletionTimestamp == nil {
 			v := judgeWorkload(e, w, tallyPods(e, w, down))
 			v.judgeHistory(e, w, lost[w.Namespace])

@@ -1,8 +1,6 @@
 package workloads
 
 import (
-	"strings"
-
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -71,7 +69,9 @@ func ofDeployment(o *appsv1.Deployment) Workload {
 }
 
 // workloadsWithPods returns all workloads. Pods of Jobs belong to none.
-func workloadsWithPods(c objects.Cluster) []Workload {
+func workloadsWithPods(e observe.Evidence) []Workload {
+	c := e.Cluster
+	graph := e.Graph()
 	list := List(c)
 	known := len(list)
 	index := map[string]int{}
@@ -80,9 +80,10 @@ func workloadsWithPods(c objects.Cluster) []Workload {
 	}
 	for i := range c.Pods {
 		p := &c.Pods[i]
-		w := workloadOfPod(p)
+		owner := graph.OwnerOf(p)
+		w := Workload{Kind: owner.Kind, ObjectMeta: &metav1.ObjectMeta{Namespace: owner.Namespace, Name: owner.Name}}
 		replaced := podutil.IsPodTerminal(p) && w.Kind != "Pod"
-		if w.Kind == "Job" || replaced || p.Status.Phase == corev1.PodSucceeded {
+		if objects.ControllerOf(p).Kind == "Job" || replaced || p.Status.Phase == corev1.PodSucceeded {
 			continue
 		}
 		at, found := index[w.String()]
@@ -109,20 +110,4 @@ func (w *Workload) count(p *corev1.Pod) {
 	if podutil.IsPodReady(p) {
 		w.ready++
 	}
-}
-
-// workloadOfPod returns the kind and the name of the workload of a pod.
-func workloadOfPod(p *corev1.Pod) Workload {
-	controller := observe.ControllerOf(p)
-	w := Workload{Kind: controller.Kind, ObjectMeta: &metav1.ObjectMeta{Namespace: p.Namespace, Name: controller.Name}}
-	deployment, ofDeployment := strings.CutSuffix(controller.Name, "-"+p.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
-	switch {
-	case controller.Kind == "ReplicaSet" && ofDeployment:
-		w.Kind = "Deployment"
-		w.Name = deployment
-	case controller.Kind == "", controller.Kind == "Node":
-		w.Kind = "Pod"
-		w.Name = p.Name
-	}
-	return w
 }

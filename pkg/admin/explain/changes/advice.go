@@ -39,7 +39,7 @@ func (g *graph) waysBack(s story) (advice []string) {
 	}
 	for _, c := range g.settingsNewTo(first) {
 		if !slices.ContainsFunc(s.changes, func(named change) bool { return named.object == c.object }) {
-			add("the earlier revision does not bring back the earlier " + c.object.name.Kind + " " + c.object.name.Name + ", which was changed at " + g.clockTime(c.at, inDoctor))
+			add("the earlier revision does not bring back the earlier " + c.object.Name.Kind + " " + c.object.Name.Name + ", which was changed at " + g.clockTime(c.at, inDoctor))
 		}
 	}
 	return advice
@@ -81,7 +81,7 @@ func (g *graph) wayBack(c change) string {
 		return "go back: revert the change in " + source
 	case c.action == created:
 		return "go back: correct or remove the new " + n.String()
-	case c.action == updated && n.name.Kind == cronJob:
+	case c.action == updated && n.Name.Kind == cronJob:
 		return "go back: set these fields as they are in Job " + c.update.from.name
 	case c.action == updated:
 		return "go back: " + undoCommand(n, c.update.from)
@@ -98,7 +98,7 @@ func (g *graph) wayBack(c change) string {
 func (c change) isByHand() bool { return strings.HasPrefix(c.manager, "kubectl") }
 
 func undoCommand(w *node, to revision) string {
-	target := strings.ToLower(w.name.Kind) + "/" + w.name.Name
+	target := strings.ToLower(w.Name.Kind) + "/" + w.Name.Name
 	return suggest.Kubectl(w, "rollout", "undo", target, fmt.Sprint("--to-revision=", to.number))
 }
 
@@ -108,7 +108,7 @@ func (g *graph) wayFurtherBack(c change) string {
 	w := c.object
 	from := c.update.from
 	isUndoneInSource := g.sourceOf(w) != "" && !c.isByHand()
-	if w.name.Kind == cronJob || isUndoneInSource || from.serves() {
+	if w.Name.Kind == cronJob || isUndoneInSource || from.serves() {
 		return ""
 	}
 	older, found := w.lastLongLived(c.update)
@@ -124,7 +124,7 @@ func (g *graph) wayFurtherBack(c change) string {
 
 // hasClaims reports whether a workload, or something that it depends on, keeps data in a claim.
 func (g *graph) hasClaims(w *node) bool {
-	return slices.ContainsFunc(g.application(w), func(n *node) bool { return n.name.Kind == claim })
+	return slices.ContainsFunc(g.application(w), func(n *node) bool { return n.Name.Kind == claim })
 }
 
 // showEarlier returns how to print an object from the last snapshot before its change, or "".
@@ -139,7 +139,7 @@ func (g *graph) showEarlier(c change) string {
 	if last.Name == "" {
 		return ""
 	}
-	name := c.object.name
+	name := c.object.Name
 	command := suggest.Command("kelp", "snapshot", "show", last.Name, strings.ToLower(name.Kind)+"/"+name.Name)
 	if name.Namespace != "" {
 		command += " --namespace " + printable.ShellWord(name.Namespace)
@@ -167,7 +167,7 @@ func (g *graph) backupsBefore(c change) (list []backup) {
 	}
 	for _, n := range g.application(c.object) {
 		for _, v := range g.Volumes.List {
-			if n.name.Kind != claim || v.Claim != n.name.Namespace+"/"+n.name.Name {
+			if n.Name.Kind != claim || v.Claim != n.Name.Namespace+"/"+n.Name.Name {
 				continue
 			}
 			if at := slices.IndexFunc(v.Backups, func(b volumes.Backup) bool { return b.Time.Before(c.at) }); at >= 0 {
@@ -180,7 +180,7 @@ func (g *graph) backupsBefore(c change) (list []backup) {
 
 // hasRunSince reports whether a pod that a workload has created after a time has started a container.
 func hasRunSince(w *node, since time.Time) bool {
-	for _, p := range w.pods {
+	for _, p := range w.Pods {
 		hasRun := slices.ContainsFunc(slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses), func(s corev1.ContainerStatus) bool {
 			return s.State.Waiting == nil || s.RestartCount > 0
 		})

@@ -93,7 +93,7 @@ func (g *graph) changesOfApplication(subject *node) (list []change, isComplete b
 		}
 	}
 	for _, n := range g.application(subject) {
-		if n.name.Namespace != "" && !g.Cluster.History.Covers(n.name.Namespace) {
+		if n.Name.Namespace != "" && !g.Cluster.History.Covers(n.Name.Namespace) {
 			return nil, false
 		}
 		for _, c := range g.changesOf(n) {
@@ -142,7 +142,7 @@ func (g *graph) settingsNewTo(c change) (list []change) {
 			lastStart = p.CreationTimestamp.Time
 		}
 	}
-	for _, name := range usedBy(c.object) {
+	for _, name := range references.UsedBy(c.object.Node) {
 		n := g.nodes[name]
 		if n == nil || name.Kind != objects.ConfigMap && name.Kind != objects.Secret {
 			continue
@@ -163,18 +163,18 @@ func (g *graph) explainsMissing(subject *node, c change) bool {
 		needs := g.needs(subject)
 		lacksSecret := slices.ContainsFunc(needs, func(name objects.Name) bool { return g.Cluster.History.Settings[name].Missing })
 		// Such a site has findings while its pods work.
-		if lacksSecret && !g.periodOf(subject).isKnown() && c.object != subject && !slices.Contains(needs, c.object.name) {
+		if lacksSecret && !g.periodOf(subject).isKnown() && c.object != subject && !slices.Contains(needs, c.object.Name) {
 			return false
 		}
 	}
 	for _, w := range g.backendsOf(subject) {
-		for _, link := range references.OfPod(w.name.Namespace, &w.template.Spec) {
+		for _, link := range references.OfPod(w.Name.Namespace, &w.Template.Spec) {
 			lacksClaim := link.To.Kind == claim && g.nodes[link.To] == nil && !g.Lacks("persistentvolumeclaims")
 			isMissing := lacksClaim || g.Cluster.History.Settings[link.To].Missing
 			if !isMissing || link.Optional {
 				continue
 			}
-			if c.object != w || c.update != nil && slices.Contains(references.OfPod(w.name.Namespace, &c.update.from.template.Spec), link) {
+			if c.object != w || c.update != nil && slices.Contains(references.OfPod(w.Name.Namespace, &c.update.from.template.Spec), link) {
 				return false
 			}
 		}
@@ -201,8 +201,8 @@ func (g *graph) isProven(subject *node, c change) bool {
 // mayCollide reports whether the new pods of an update can fail only because the old pods still run: on a lock in
 // their files, or on a port of the node.
 func mayCollide(c change) bool {
-	spec := &c.object.template.Spec
-	sharesNodes := c.object.name.Kind != "DaemonSet"
+	spec := &c.object.Template.Spec
+	sharesNodes := c.object.Name.Kind != "DaemonSet"
 	sharesFiles := slices.ContainsFunc(spec.Volumes, func(v corev1.Volume) bool {
 		isOnSharedNode := v.HostPath != nil && sharesNodes
 		return v.PersistentVolumeClaim != nil || v.NFS != nil || isOnSharedNode

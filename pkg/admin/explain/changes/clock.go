@@ -125,5 +125,5 @@ func onlyUsersRemoveFields(n *node) bool {
 	case *corev1.Service:
 		return o.Spec.Type != corev1.ServiceTypeLoadBalancer
 	}
-	return slices.Contains([]string{objects.ConfigMap, "NetworkPolicy", "LimitRange", "Role", "RoleBinding", "ClusterRoleBinding"}, n.name.Kind)
+	return slices.Contains([]string{objects.ConfigMap, "NetworkPolicy", "LimitRange", "Role", "RoleBinding", "ClusterRoleBinding"}, n.Name.Kind)
 }

@@ -92,7 +92,7 @@ func (g *graph) clockTime(t time.Time, to audience) string {
 func (g *graph) withStory(f issue.Issue, s story) issue.Issue {
 	var texts []string
 	for _, c := range s.changes {
-		name := c.object.name
+		name := c.object.Name
 		change := issue.Change{Kind: name.Kind, Namespace: name.Namespace, Name: name.Name, Time: c.at, Manager: c.manager}
 		if c.update != nil {
 			for _, d := range c.update.differences {

@@ -26,7 +26,7 @@ const (
 // a reboot and a change of a node leave no record, so the last recorded change would get the blame.
 func (g *graph) failsElsewhere(subject *node, c change) bool {
 	if g.getsNoRequests(subject) {
-		return c.object != subject && c.object.name.Kind != "IngressClass"
+		return c.object != subject && c.object.Name.Kind != "IngressClass"
 	}
 	hasFailingPod := false
 	for _, w := range g.backendsOf(subject) {
@@ -44,7 +44,7 @@ func (g *graph) failsElsewhere(subject *node, c change) bool {
 func (g *graph) getsNoRequests(n *node) bool {
 	ingress, isIngress := n.Object.(*networkingv1.Ingress)
 	lacksAddress := isIngress && len(ingress.Status.LoadBalancer.Ingress) == 0
-	mayUseGateway := n.name.Kind == "IngressRoute" || lacksAddress
+	mayUseGateway := n.Name.Kind == "IngressRoute" || lacksAddress
 	return mayUseGateway && slices.ContainsFunc(g.Cluster.LoadBalancers, func(s corev1.Service) bool {
 		return s.Namespace == routing.Namespace && s.Name == names.Gateway && len(s.Status.LoadBalancer.Ingress) == 0
 	})

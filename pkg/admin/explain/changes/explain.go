@@ -106,7 +106,7 @@ func (g *graph) storyOfFinding(f issue.Issue) story {
 func (g *graph) notes(named map[*node]bool) (list []issue.Issue) {
 	last := map[string]story{}
 	for _, n := range g.subjects() {
-		namespace := n.name.Namespace
+		namespace := n.Name.Namespace
 		if namespace == metav1.NamespaceSystem || namespace == routing.Namespace {
 			continue
 		}
@@ -140,7 +140,7 @@ func (g *graph) notes(named map[*node]bool) (list []issue.Issue) {
 // subjects returns the workloads, sites and Services, in the same order each time.
 func (g *graph) subjects() (list []*node) {
 	for name, n := range g.nodes {
-		if n != nil && n.name == name && (n.template != nil || n.isSite() || name.Kind == service) {
+		if n != nil && n.Name == name && (n.Template != nil || n.isSite() || name.Kind == service) {
 			list = append(list, n)
 		}
 	}

@@ -69,7 +69,7 @@ func read(ctx context.Context, e observe.Evidence, client objects.Client, namesp
 	}
 	e.Cluster.History = h
 	g := newGraph(e)
-	if err := client.ReadSettings(ctx, h.Settings, g.settingsIn(namespace), g.services); err != nil {
+	if err := client.ReadSettings(ctx, h.Settings, g.settingsIn(namespace), g.shared.ServiceNames()); err != nil {
 		return objects.History{}, err
 	}
 	return h, nil
@@ -79,7 +79,7 @@ func read(ctx context.Context, e observe.Evidence, client objects.Client, namesp
 func (g *graph) settingsIn(namespace string) (names []objects.Name) {
 	seen := map[objects.Name]bool{}
 	for _, n := range g.subjects() {
-		if namespace != metav1.NamespaceAll && n.name.Namespace != namespace {
+		if namespace != metav1.NamespaceAll && n.Name.Namespace != namespace {
 			continue
 		}
 		for _, name := range g.needs(n) {

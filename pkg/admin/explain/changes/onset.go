@@ -10,6 +10,7 @@ import (
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 const (
@@ -41,12 +42,12 @@ func (p period) earlier(other period) period {
 
 // periodOf returns the period for a workload, or for the workloads behind a site or a Service.
 func (g *graph) periodOf(n *node) (p period) {
-	if n.template != nil {
+	if n.Template != nil {
 		return g.periodOfWorkload(n)
 	}
 	for _, w := range g.backendsOf(n) {
 		// The old pods of a stuck rollout serve, so the site fails for another reason.
-		if !slices.ContainsFunc(w.pods, podutil.IsPodReady) {
+		if !slices.ContainsFunc(w.Pods, podutil.IsPodReady) {
 			p = p.earlier(g.periodOfWorkload(w))
 		}
 	}
@@ -55,11 +56,11 @@ func (g *graph) periodOf(n *node) (p period) {
 
 // backendsOf returns the workloads that get the requests of a site or a Service, or a workload itself.
 func (g *graph) backendsOf(n *node) (list []*node) {
-	if n.template != nil {
+	if n.Template != nil {
 		return []*node{n}
 	}
 	for _, name := range g.needs(n) {
-		if next := g.nodes[name]; next != nil && (next.template != nil || n.isSite() && name.Kind == service) {
+		if next := g.nodes[name]; next != nil && (next.Template != nil || n.isSite() && name.Kind == service) {
 			list = append(list, g.backendsOf(next)...)
 		}
 	}
@@ -80,7 +81,7 @@ func (g *graph) periodOfWorkload(w *node) (p period) {
 			}
 		}
 	}
-	for _, pod := range w.pods {
+	for _, pod := range w.Pods {
 		ofPod := periodOfPod(pod)
 		if !ofPod.isKnown() {
 			continue
@@ -125,7 +126,7 @@ func (g *graph) periodOfCronJob(cron *batchv1.CronJob) (p period) {
 	success := cron.Status.LastSuccessfulTime
 	for i := range g.Cluster.Jobs {
 		job := &g.Cluster.Jobs[i]
-		if observe.ControllerOf(job).UID == cron.UID && !job.CreationTimestamp.Before(success) {
+		if objects.ControllerOf(job).UID == cron.UID && !job.CreationTimestamp.Before(success) {
 			p = p.earlier(before(job.CreationTimestamp.Time, job.CreationTimestamp.Time))
 		}
 	}
@@ -138,5 +139,5 @@ func (g *graph) periodOfCronJob(cron *batchv1.CronJob) (p period) {
 // isOnDownNode reports whether a workload has a pod on a node that does not respond.
 func (g *graph) isOnDownNode(w *node) bool {
 	down := observe.DownMachines(g.Evidence)
-	return slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return down.Has(p.Spec.NodeName) })
+	return slices.ContainsFunc(w.Pods, func(p *corev1.Pod) bool { return down.Has(p.Spec.NodeName) })
 }

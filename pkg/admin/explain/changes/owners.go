@@ -27,7 +27,7 @@ func (g *graph) sourceOf(n *node) string {
 	case release != "":
 		return g.sourceOfRelease(annotations["meta.helm.sh/release-namespace"], release)
 	}
-	return g.manifestOf(n.name)
+	return g.manifestOf(n.Name)
 }
 
 func (g *graph) sourceOfRelease(namespace, release string) string {

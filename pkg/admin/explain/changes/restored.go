@@ -22,6 +22,6 @@ func (n *node) dropRestoredRevisions() {
 func (n *node) beganWith(r revision) bool {
 	created := n.GetCreationTimestamp().Time
 	installed := created.Add(installTime)
-	existed := !r.created.After(created) || n.name.Kind == cronJob // a restore creates Jobs in any order with CronJobs
+	existed := !r.created.After(created) || n.Name.Kind == cronJob // a restore creates Jobs in any order with CronJobs
 	return existed && !r.began.After(installed)
 }

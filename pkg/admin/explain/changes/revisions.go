@@ -15,7 +15,6 @@ import (
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 	"k8s.io/utils/ptr"
 
-	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
@@ -42,7 +41,7 @@ func (r revision) serves() bool {
 
 // failingPods returns the pods of a workload that should be ready, and are not.
 func (n *node) failingPods() []*corev1.Pod {
-	return slices.DeleteFunc(slices.Clone(n.pods), func(p *corev1.Pod) bool { return !periodOfPod(p).isKnown() })
+	return slices.DeleteFunc(slices.Clone(n.Pods), func(p *corev1.Pod) bool { return !periodOfPod(p).isKnown() })
 }
 
 // failsOnlyBefore reports whether a workload has failing pods, and all of them are older than a revision.
@@ -89,7 +88,7 @@ func (g *graph) addRevisions(c *objects.Cluster) {
 			for i := 1; i < len(w.revisions); i++ {
 				w.revisions[i].followEndOf(w.revisions[i-1])
 			}
-			if w.name.Kind == cronJob {
+			if w.Name.Kind == cronJob {
 				w.revisions = slices.CompactFunc(w.revisions, func(a, b revision) bool { return equality.Semantic.DeepEqual(a.template, b.template) })
 			}
 		}
@@ -121,8 +120,8 @@ func (n *node) addRevision(r revision) {
 func ofReplicaSet(w *node, o *appsv1.ReplicaSet) revision {
 	r := revision{name: o.Name, template: &o.Spec.Template, created: o.CreationTimestamp.Time, began: o.CreationTimestamp.Time}
 	r.number, _ = strconv.ParseInt(o.Annotations["deployment.kubernetes.io/revision"], 10, 64) // else it is 0
-	for _, p := range w.pods {
-		if observe.ControllerOf(p).Name == o.Name {
+	for _, p := range w.Pods {
+		if objects.ControllerOf(p).Name == o.Name {
 			r.pods = append(r.pods, p)
 		}
 	}
@@ -152,9 +151,9 @@ func ofControllerRevision(w *node, o *appsv1.ControllerRevision) revision {
 	}
 	r := revision{number: o.Revision, name: o.Name, template: &patch.Spec.Template, created: o.CreationTimestamp.Time, began: lastWrite(o, false)}
 	r.isReused = r.began.After(o.CreationTimestamp.Add(slack))
-	for _, p := range w.pods {
+	for _, p := range w.Pods {
 		hash := p.Labels[appsv1.ControllerRevisionHashLabelKey]
-		if hash == o.Name || w.name.Name+"-"+hash == o.Name {
+		if hash == o.Name || w.Name.Name+"-"+hash == o.Name {
 			r.pods = append(r.pods, p)
 		}
 	}

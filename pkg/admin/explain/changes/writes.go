@@ -88,7 +88,7 @@ func ofUpdate(n *node, how action, u *update, writes []change) change {
 	start := n.startOf(u)
 	c := change{object: n, action: how, at: start, latest: start, update: u}
 	earliest := start.Add(-time.Minute)
-	if n.name.Kind == cronJob || earliest.Before(u.from.began) { // a Job starts at its schedule
+	if n.Name.Kind == cronJob || earliest.Before(u.from.began) { // a Job starts at its schedule
 		earliest = u.from.began
 	}
 	for _, w := range writes {
@@ -123,7 +123,7 @@ func writesTo(n *node) (list []change) {
 
 // actsOnMetadata reports whether the labels and annotations of an object change what it does.
 func (n *node) actsOnMetadata() bool {
-	return n.isSite() || slices.Contains([]string{service, "Namespace", "IngressClass", "Pod"}, n.name.Kind)
+	return n.isSite() || slices.Contains([]string{service, "Namespace", "IngressClass", "Pod"}, n.Name.Kind)
 }
 
 // isSettingInMetadata reports whether a field is a label or an annotation that can change what an object does.
@@ -132,11 +132,11 @@ func (n *node) isSettingInMetadata(path string) bool {
 	if label, isLabel := strings.CutPrefix(path, "metadata.labels."); isLabel {
 		return label != corev1.LabelMetadataName
 	}
-	return strings.HasPrefix(path, "metadata.annotations.") && n.name.Kind != "Namespace"
+	return strings.HasPrefix(path, "metadata.annotations.") && n.Name.Kind != "Namespace"
 }
 
 func (n *node) isSite() bool {
-	return n.name.Kind == "Ingress" || strings.HasSuffix(n.name.Kind, "Route")
+	return n.Name.Kind == "Ingress" || strings.HasSuffix(n.Name.Kind, "Route")
 }
 
 func (c change) setsTemplate() bool {

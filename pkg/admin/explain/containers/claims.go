@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/node/podfiles"
 )
@@ -37,7 +36,7 @@ func (x cluster) compareUsersOfClaims(p *corev1.Pod) (list []difference) {
 	for _, u := range usesOf(p) {
 		other, sameImage := x.otherWriter(p, u)
 		if other != nil && !x.mayHaveMode(p.Namespace, u.claim, corev1.ReadWriteMany) {
-			list = []difference{describeSharing(u.claim, other, sameImage && workloads.OfPod(other).Kind != "Job" && workloads.OfPod(p).Kind != "Job")}
+			list = []difference{describeSharing(u.claim, other, sameImage && x.OwnerOf(other).Kind != "Job" && x.OwnerOf(p).Kind != "Job")}
 		}
 	}
 	return list
@@ -57,7 +56,8 @@ type writer struct {
 }
 
 // writersOf returns the writers of each claim, by its namespace/name. It omits pods that are being deleted.
-func writersOf(pods []corev1.Pod) map[string][]writer {
+func writersOf(e observe.Evidence) map[string][]writer {
+	pods := e.Cluster.Pods
 	writers := map[string][]writer{}
 	for i := range pods {
 		p := &pods[i]
@@ -65,7 +65,7 @@ func writersOf(pods []corev1.Pod) map[string][]writer {
 			isRunning := func(s corev1.ContainerStatus) bool { return s.Name == u.container && s.State.Running != nil }
 			if p.DeletionTimestamp == nil && slices.ContainsFunc(p.Status.ContainerStatuses, isRunning) {
 				claim := p.Namespace + "/" + u.claim
-				writers[claim] = append(writers[claim], writer{use: u, pod: p, workload: workloads.IDOfPod(p)})
+				writers[claim] = append(writers[claim], writer{use: u, pod: p, workload: e.OwnerOf(p).ID()})
 			}
 		}
 	}
@@ -75,7 +75,7 @@ func writersOf(pods []corev1.Pod) map[string][]writer {
 // otherWriter returns a pod with a running container that can write to the same files, or nil. It prefers a
 // pod of the same workload.
 func (x cluster) otherWriter(p *corev1.Pod, own use) (found *corev1.Pod, sameImage bool) {
-	workload := workloads.IDOfPod(p)
+	workload := x.OwnerOf(p).ID()
 	for _, other := range x.writers[p.Namespace+"/"+own.claim] {
 		if other.pod == p || !other.overlaps(own) {
 			continue

@@ -4,13 +4,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 )
 
 // cluster is the evidence with indexes, so that the comparison of a pod needs no pass over all objects. Keys
 // that are strings have the form namespace/name.
 type cluster struct {
 	observe.Evidence
-	pods    *observe.PodIndex
+	pods    *references.Graph
 	claims  map[string]*corev1.PersistentVolumeClaim
 	writers map[string][]writer // by claim
 	// services are those that lead to ports of each pod.
@@ -18,11 +19,12 @@ type cluster struct {
 }
 
 func clusterOf(e observe.Evidence) cluster {
+	e = e.Indexed()
 	x := cluster{
 		Evidence: e,
-		pods:     e.IndexPods(),
+		pods:     e.Graph(),
 		claims:   map[string]*corev1.PersistentVolumeClaim{},
-		writers:  writersOf(e.Cluster.Pods),
+		writers:  writersOf(e),
 		services: map[*corev1.Pod][]*corev1.Service{},
 	}
 	for i := range e.Cluster.Claims {

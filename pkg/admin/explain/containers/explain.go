@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 )
 
 // maxPossible limits the notes that one failure gets.
@@ -21,7 +22,7 @@ const maxPossible = 4
 func Explain(e observe.Evidence, findings []issue.Issue) []issue.Issue {
 	x := clusterOf(e)
 	list := slices.Clone(findings)
-	n := notes{shown: map[string]bool{}}
+	n := notes{graph: x.pods, shown: map[string]bool{}}
 	for i, f := range list {
 		p := x.podOf(f)
 		if p == nil || !f.NeedsAttention() {
@@ -32,7 +33,7 @@ func Explain(e observe.Evidence, findings []issue.Issue) []issue.Issue {
 			f.Cause = "" // the error of the runtime adds only the arguments of the program
 		}
 		for _, d := range slices.Backward(causes) {
-			n.shown[keyOf(p, d)] = true
+			n.shown[n.keyOf(p, d)] = true
 			f.Suspects = slices.Concat([]issue.Suspect{{Text: d.fault, Proven: true}}, f.Suspects)
 			f.Next = slices.Concat(d.advice, slices.DeleteFunc(slices.Clone(f.Next), func(s string) bool { return slices.Contains(d.advice, s) }))
 		}
@@ -41,7 +42,7 @@ func Explain(e observe.Evidence, findings []issue.Issue) []issue.Issue {
 			n.add(p, d)
 		}
 		if len(others) > 0 {
-			f = f.WithDetail(workloads.SeeNotes(p))
+			f = f.WithDetail(workloads.SeeNotes(e, p))
 		}
 		list[i] = f
 	}
@@ -61,16 +62,19 @@ func Explain(e observe.Evidence, findings []issue.Issue) []issue.Issue {
 type notes struct {
 	list  []issue.Issue
 	shown map[string]bool
+	graph *references.Graph
 }
 
 func (n *notes) add(p *corev1.Pod, d difference) {
-	if d.headline != "" && !n.shown[keyOf(p, d)] {
-		n.shown[keyOf(p, d)] = true
-		n.list = append(n.list, newNote(workloads.OfPod(p).String()+" "+d.headline, d.fault, d.advice...))
+	if d.headline != "" && !n.shown[n.keyOf(p, d)] {
+		n.shown[n.keyOf(p, d)] = true
+		n.list = append(n.list, newNote(n.graph.OwnerOf(p).String()+" "+d.headline, d.fault, d.advice...))
 	}
 }
 
-func keyOf(p *corev1.Pod, d difference) string { return workloads.IDOfPod(p) + " " + d.topic }
+func (n *notes) keyOf(p *corev1.Pod, d difference) string {
+	return n.graph.OwnerOf(p).ID() + " " + d.topic
+}
 
 func newNote(text, cause string, next ...string) issue.Issue {
 	return issue.Issue{Level: issue.Note, Subject: issue.SubjectPods, Text: text, Cause: cause, Next: next}
@@ -81,7 +85,7 @@ func (x cluster) podOf(f issue.Issue) *corev1.Pod {
 	if len(f.LogSources) == 0 {
 		return nil
 	}
-	return x.pods.Named(f.LogSources[0].Namespace, f.LogSources[0].Pod)
+	return x.pods.Pod(f.LogSources[0].Namespace, f.LogSources[0].Pod)
 }
 
 // relatedTo returns the differences that explain a finding, or else those that may. A site has no proven

@@ -8,9 +8,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 // compareInputs reports variables and files that differ from their source, or that the pod does not declare.
@@ -53,8 +53,8 @@ func (c container) describeOutdated(source string, variables, files []string) di
 	}
 	d := difference{topic: "outdated " + source, relevance: possible}
 	d.fault = fmt.Sprintf("%s has changed since container %s started, and Kubernetes does not update the values %s", source, c.spec.Name, strings.Join(parts, " and "))
-	w := workloads.OfPod(c.pod)
-	if w.Kind == "Job" { // its next pod gets the new values
+	w := c.OwnerOf(c.pod)
+	if w.Kind == "Job" || w.Kind == "CronJob" { // its next pod gets the new values
 		return d
 	}
 	d.headline = "runs with an old version of " + source
@@ -73,7 +73,7 @@ func (c container) describeOutdated(source string, variables, files []string) di
 }
 
 // awaitsDeletion reports whether the controller of the pod would not replace it after a change of its template.
-func (c container) awaitsDeletion(w workloads.Workload) bool {
+func (c container) awaitsDeletion(w objects.Name) bool {
 	for i := range c.Cluster.StatefulSets {
 		o := &c.Cluster.StatefulSets[i]
 		if w.Kind == "StatefulSet" && o.Namespace == w.Namespace && o.Name == w.Name {

@@ -43,7 +43,7 @@ func checkDenials(e observe.Evidence) (list []issue.Issue) {
 			if client == nil || client.Namespace != d.AccountNamespace { // its successor may have another account
 				continue
 			}
-			workload = workloadOf(client)
+			workload = e.OwnerOf(client).String()
 		}
 		if !namespaceExists {
 			continue

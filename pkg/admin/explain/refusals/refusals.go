@@ -11,7 +11,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
-	"github.com/kelp-project/kelp/pkg/admin/internal/wording"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
@@ -104,6 +103,3 @@ func (a *attempts) describe(descriptions []string) string {
 	}
 	return fmt.Sprintf("%s (at least %d attempts)", text, total)
 }
-
-// workloadOf returns the kind and the name of the workload of a pod, such as Deployment shop/web.
-func workloadOf(p *corev1.Pod) string { return wording.Object(workloads.IDOfPod(p)) }

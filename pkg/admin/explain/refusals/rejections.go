@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/node/networkpolicy/rejections"
 )
 
@@ -85,8 +86,8 @@ func (x cluster) isNeeded(c connection) bool {
 	if from == nil || to == nil {
 		return false
 	}
-	return workloadOf(from) == workloadOf(to) || slices.ContainsFunc(workloads.Dependencies(x.Evidence, from), func(s *corev1.Service) bool {
-		serves := func(p *corev1.Pod) bool { return s.Namespace == p.Namespace && observe.Serves(s, p.Labels) }
+	return x.OwnerOf(from) == x.OwnerOf(to) || slices.ContainsFunc(workloads.Dependencies(x.Evidence, from), func(s *corev1.Service) bool {
+		serves := func(p *corev1.Pod) bool { return s.Namespace == p.Namespace && objects.Serves(s, p.Labels) }
 		resolvesService := isDNS(c) && !serves(from)
 		return serves(to) || resolvesService
 	})
@@ -101,7 +102,7 @@ func (x cluster) describeEnds(c connection) (client, target string) {
 	case isDNS(c):
 		target = "the cluster DNS on " + port
 	case c.flow.To != nil:
-		target = port + " of " + workloadOf(c.flow.To)
+		target = port + " of " + x.OwnerOf(c.flow.To).String()
 	case x.nodes[address] != "":
 		target = fmt.Sprintf("%s of node %s (%s)", port, x.nodes[address], address)
 	default:
@@ -110,7 +111,7 @@ func (x cluster) describeEnds(c connection) (client, target string) {
 	if c.flow.From == nil {
 		return "outside the cluster", target + " from " + c.Client.String()
 	}
-	return workloadOf(c.flow.From), target
+	return x.OwnerOf(c.flow.From).String(), target
 }
 
 func isDNS(c connection) bool {
@@ -142,7 +143,7 @@ func (x cluster) mismatch(c connection) string {
 	}
 	for i := range x.Cluster.Services {
 		s := &x.Cluster.Services[i]
-		if c.flow.To == nil || s.Namespace != c.flow.To.Namespace || !observe.Serves(s, c.flow.To.Labels) {
+		if c.flow.To == nil || s.Namespace != c.flow.To.Namespace || !objects.Serves(s, c.flow.To.Labels) {
 			continue
 		}
 		for _, port := range s.Spec.Ports {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -42,7 +42,7 @@ func (p *pass) addExistingClaims() {
 	}
 	for i := range p.Cluster.Claims {
 		c := &p.Cluster.Claims[i]
-		goesWithPod := observe.ControllerOf(c).Kind == "Pod"
+		goesWithPod := objects.ControllerOf(c).Kind == "Pod"
 		if c.Spec.VolumeName == "" || goesWithPod {
 			continue
 		}

@@ -46,6 +46,7 @@ type pod struct {
 
 // Take returns the meaning of an observation. Without the API, it has no samples: that time is a gap.
 func (s *Sampler) Take(in Input) Result {
+	in.Evidence = in.Indexed()
 	p := &pass{Input: in, before: *s, cells: record.Cells{}, things: map[record.Key]period.Thing{}, pods: map[onNode]pod{}}
 	p.after = Sampler{previous: in.Now, cpu: map[string]CPU{}, restarts: map[string]uint64{}}
 	p.Claims = map[string]string{}

@@ -1,7 +1,6 @@
 package sample
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -11,12 +10,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 // maxCores limits what a node can claim.
@@ -29,16 +26,9 @@ func (p *pass) addWorkloads(list issue.Verdicts) {
 	if p.Lacks("pods") { // the next list shows the restarts of this minute
 		maps.Copy(p.after.restarts, p.before.restarts)
 	}
-	cronJobs := map[string]string{} // by Job
-	for i := range p.Cluster.Jobs {
-		j := &p.Cluster.Jobs[i]
-		if owner := observe.ControllerOf(j); owner.Kind == "CronJob" {
-			cronJobs["Job/"+j.Namespace+"/"+j.Name] = "CronJob/" + j.Namespace + "/" + owner.Name
-		}
-	}
 	for i := range p.Cluster.Pods {
-		id := workloads.IDOfPod(&p.Cluster.Pods[i])
-		p.addPod(pod{&p.Cluster.Pods[i], keyOf(period.KindWorkload, cmp.Or(cronJobs[id], id))})
+		o := &p.Cluster.Pods[i]
+		p.addPod(pod{o, keyOf(period.KindWorkload, p.OwnerOf(o).ID())})
 	}
 	for node, summary := range p.Usage {
 		for _, stats := range summary.Pods {

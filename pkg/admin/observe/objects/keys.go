@@ -19,9 +19,6 @@ const (
 
 const parallelReads = 8
 
-// Name identifies an object. Namespace is empty for kinds that have none.
-type Name struct{ Kind, Namespace, Name string }
-
 // Keys says whether a ConfigMap or a Secret exists, and which keys it has. It never contains values.
 type Keys struct {
 	Exists bool

@@ -1,4 +1,4 @@
-package changes
+package references
 
 import (
 	"cmp"
@@ -14,16 +14,16 @@ import (
 )
 
 // rulesFor returns the objects that decide whether the pods of a workload exist, and where they may connect.
-func (g *graph) rulesFor(w *node) []objects.Name {
-	namespace := w.name.Namespace
+func (g *Graph) rulesFor(w *Node) []objects.Name {
+	namespace := w.Name.Namespace
 	names := []objects.Name{{Kind: "Namespace", Name: namespace}}
 	for _, n := range slices.Concat(g.list("ResourceQuota", namespace), g.list("LimitRange", namespace)) {
-		names = append(names, n.name)
+		names = append(names, n.Name)
 	}
 	for _, n := range g.list("HorizontalPodAutoscaler", namespace) {
 		target := n.Object.(*autoscalingv2.HorizontalPodAutoscaler).Spec.ScaleTargetRef
-		if target.Kind == w.name.Kind && target.Name == w.name.Name {
-			names = append(names, n.name)
+		if target.Kind == w.Name.Kind && target.Name == w.Name.Name {
+			names = append(names, n.Name)
 		}
 	}
 	for _, n := range g.list("NetworkPolicy", namespace) {
@@ -31,22 +31,22 @@ func (g *graph) rulesFor(w *node) []objects.Name {
 		if err != nil {
 			continue
 		}
-		selects := func(other *node) bool { return selector.Matches(labels.Set(other.template.Labels)) }
+		selects := func(other *Node) bool { return selector.Matches(labels.Set(other.Template.Labels)) }
 		if selects(w) || !slices.ContainsFunc(g.workloads[namespace], selects) {
-			names = append(names, n.name)
+			names = append(names, n.Name)
 		}
 	}
 	return names
 }
 
 // bindingsOf returns the bindings of the ServiceAccount of a workload.
-func (g *graph) bindingsOf(w *node) (names []objects.Name) {
-	for _, b := range g.Cluster.History.Bindings {
+func (g *Graph) bindingsOf(w *Node) (names []objects.Name) {
+	for _, b := range g.cluster.History.Bindings {
 		if g.mayBind(w, b.Namespace, b.Subjects) {
 			names = append(names, objects.Name{Kind: "RoleBinding", Namespace: b.Namespace, Name: b.Name})
 		}
 	}
-	for _, b := range g.Cluster.History.ClusterBindings {
+	for _, b := range g.cluster.History.ClusterBindings {
 		if g.mayBind(w, "", b.Subjects) {
 			names = append(names, objects.Name{Kind: "ClusterRoleBinding", Name: b.Name})
 		}
@@ -56,18 +56,18 @@ func (g *graph) bindingsOf(w *node) (names []objects.Name) {
 
 // mayBind reports whether a binding in a namespace names the ServiceAccount of a workload, or may have named
 // it: the binding is close to that ServiceAccount, and no workload uses its subjects.
-func (g *graph) mayBind(w *node, namespace string, subjects []rbacv1.Subject) bool {
+func (g *Graph) mayBind(w *Node, namespace string, subjects []rbacv1.Subject) bool {
 	isInUse := false
-	isClose := namespace == w.name.Namespace
+	isClose := namespace == w.Name.Namespace
 	for _, s := range subjects {
 		if s.Kind != account {
 			continue
 		}
 		home := cmp.Or(s.Namespace, namespace)
-		if home == w.name.Namespace && s.Name == accountOf(w) {
+		if home == w.Name.Namespace && s.Name == accountOf(w) {
 			return true
 		}
-		isClose = isClose || home == w.name.Namespace || s.Name == accountOf(w)
+		isClose = isClose || home == w.Name.Namespace || s.Name == accountOf(w)
 		for _, other := range g.workloads[home] {
 			isInUse = isInUse || accountOf(other) == s.Name
 		}

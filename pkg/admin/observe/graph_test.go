@@ -26,10 +26,10 @@ func TestIndexSelectsTheSamePodsAsKubernetes(t *testing.T) {
 		meta := metav1.ObjectMeta{Namespace: fmt.Sprint(i % 2), Name: fmt.Sprint(i / 2), Labels: someLabels()}
 		e.Cluster.Pods = append(e.Cluster.Pods, corev1.Pod{ObjectMeta: meta})
 	}
-	index := e.IndexPods()
+	index := e.Graph()
 	for i := range e.Cluster.Pods {
 		named := &e.Cluster.Pods[i]
-		if index.Named(named.Namespace, named.Name) != named {
+		if index.Pod(named.Namespace, named.Name) != named {
 			t.Errorf("pod %s/%s is not found by its name", named.Namespace, named.Name)
 		}
 		s := &corev1.Service{ObjectMeta: named.ObjectMeta, Spec: corev1.ServiceSpec{Selector: someLabels()}}
