@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,8 +11,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/judge"
+	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -29,13 +33,22 @@ Examples:
 }
 
 func listSites(c *cli.Context, cfg config.Config) error {
-	list, notes, err := judge.Sites(c.Context, cfg)
-	if err != nil {
-		return err
+	e := observe.Collect(c.Context, observe.Evidence{Scope: observe.ForApplications, Config: cfg}, observe.Options{})
+	switch {
+	case e.API.Err != "":
+		return errors.New(e.API.Err)
+	case !e.Server:
+		return hint.Wrap(errors.New("this machine is not a server"), "run this command on a server")
+	case e.Lacks("routes"):
+		return hint.Wrap(errors.New("list sites: "+e.Cluster.Errs["routes"]), "kelp status shows whether kelp runs")
 	}
-	for _, note := range notes {
-		fmt.Fprintln(c.App.ErrWriter, "note: "+printable.Line(note))
+	verdicts := judge.Of(e).Verdicts
+	for _, f := range verdicts.Alerts() {
+		if f.Code == issue.CheckFailed {
+			fmt.Fprintln(c.App.ErrWriter, "note: "+printable.Line(f.Summary))
+		}
 	}
+	list := sites.List(e, verdicts)
 	return siteListing.print(c.App.Writer, given(c, "output"), list)
 }
 

@@ -36,7 +36,7 @@ func TestBootDelaysOnlyTheAlertsThatItExplains(t *testing.T) {
 			}
 			o := observation{self: "one"}
 			o.machines.List = []observe.Machine{{Name: c.machine, Report: observe.Report{Booting: observe.IsBooting(state, c.starts, s.now)}}}
-			o.survey.Reported = map[string][]health.Problem{c.machine: {{Code: c.code}}}
+			o.survey.Alerts = raised(c.machine, []health.Problem{{Code: c.code}})
 			s.minute(o)
 			if sent := len(s.received) > 0; sent != (minute == c.alerts) {
 				t.Errorf("%s: in minute %d, an alert was sent: %t", name, minute, sent)

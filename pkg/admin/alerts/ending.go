@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
@@ -40,10 +41,8 @@ func (v view) awaitsSuccess(a alert) bool {
 	switch {
 	case isOfSchedule(a.Code):
 		return !v.survey.SnapshotsOff && !v.survey.LastSnapshot.After(a.LastSnapshot)
-	case a.Code == issue.VolumeLost:
-		return slices.Contains(v.survey.Recovering, a.Object)
-	case a.Code == issue.ServiceDown:
-		return slices.Contains(v.survey.Unanswered, a.Object)
+	case slices.ContainsFunc(v.survey.Undecided, func(f issue.Issue) bool { return f.Code == a.Code && cmp.Or(f.Object, a.Object) == a.Object }):
+		return true
 	case a.Code == health.VolumeRecreated: // a new leader cannot see the trash of a silent node
 		return slices.ContainsFunc(v.machines.List, func(m observe.Machine) bool { return m.Err != "" })
 	case a.isOfRequests():

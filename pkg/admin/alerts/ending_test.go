@@ -26,10 +26,10 @@ func TestAlertEndsOnlyOnEvidence(t *testing.T) {
 	saved := observe.Evidence{Now: now}
 	saved.Cluster.Snapshots = []apis.Snapshot{{Spec: apis.SnapshotSpec{Created: now}, Status: apis.SnapshotStatus{State: apis.SnapshotGood}}}
 	site := func(unvisited map[string]time.Time, problems ...health.Problem) observation {
-		return observation{survey: issue.Survey{Checked: []health.Code{issue.SiteDown}, Problems: problems, Unvisited: unvisited}}
+		return observation{survey: survey{Checked: []health.Code{issue.SiteDown}, Alerts: raised("", problems), Unvisited: unvisited}}
 	}
 	service := func(unanswered []string, problems ...health.Problem) observation {
-		return observation{survey: issue.Survey{Checked: []health.Code{issue.ServiceDown}, Problems: problems, Unanswered: unanswered}}
+		return observation{survey: survey{Checked: []health.Code{issue.ServiceDown}, Alerts: raised("", problems), Undecided: undecided(unanswered...)}}
 	}
 	refuses := service(nil, health.Problem{Code: issue.ServiceDown, Object: "broker"})
 	siteFails := site(nil, health.Problem{Code: issue.SiteDown, Object: "shop", Component: names.Gateway})
@@ -74,9 +74,9 @@ func TestNewLeaderEndsNoAlertAtOnce(t *testing.T) {
 
 func TestSiteIsVisitedOnlyWhileItsAlertIsOpen(t *testing.T) {
 	t.Parallel()
-	works := observation{survey: issue.Survey{Checked: []health.Code{issue.SiteDown}, Hosts: map[string]string{"shop": "shop.example"}}}
+	works := observation{survey: survey{Checked: []health.Code{issue.SiteDown}, Hosts: map[string]string{"shop": "shop.example"}}}
 	fails := works
-	fails.survey.Problems = []health.Problem{{Code: issue.SiteDown, Object: "shop", Component: names.Gateway}, {Code: issue.SiteDown, Object: "without-pods"}}
+	fails.survey.Alerts = raised("", []health.Problem{{Code: issue.SiteDown, Object: "shop", Component: names.Gateway}, {Code: issue.SiteDown, Object: "without-pods"}})
 	s := newStory(t, config.AlertText)
 	s.minute(fails)
 	s.minute(fails)

@@ -46,7 +46,7 @@ func exampleAlerts(t *testing.T) (list []alert) {
 	readExamples(t, "problems.yaml", &examples)
 	for _, e := range examples {
 		v := view{problems: map[string]alert{}}
-		v.add(fromMachine, e.Node, e.Complete("", time.Time{}))
+		v.add(raised(e.Node, []health.Problem{e.Complete("", time.Time{})}), nil)
 		list = append(list, ledger(v.problems).filter(alert.firing)...)
 	}
 	return list

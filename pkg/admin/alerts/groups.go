@@ -8,7 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
-// shortRoot returns a digest of Finding.Root, which can be long and can quote anything.
+// shortRoot returns a digest of Issue.Root, which can be long and can quote anything.
 func shortRoot(root string) string {
 	if root == "" {
 		return ""

@@ -13,12 +13,12 @@ import (
 
 // workloadsDown returns an observation in which some workloads lack a class, and optionally another one crashes.
 func workloadsDown(lackingClass int, oneCrashes bool) observation {
-	s := issue.Survey{Checked: []health.Code{issue.WorkloadDown}, Roots: map[issue.ProblemID]string{}}
+	s := survey{Checked: []health.Code{issue.WorkloadDown}}
 	add := func(name, cause string) {
 		p := health.Problem{Code: issue.WorkloadDown, Object: "Deployment/shop/" + name, Severity: health.Warning}
 		p.Cause = "Deployment shop/" + name + " is down: " + cause
-		s.Problems = append(s.Problems, p)
-		s.Roots[issue.ProblemID{Code: p.Code, Object: p.Object}] = cause
+		s.Alerts = append(s.Alerts, raised("", []health.Problem{p})...)
+		s.Alerts[len(s.Alerts)-1].Root = cause
 	}
 	for i := range lackingClass {
 		add(fmt.Sprint("app", i), "the class does not exist")

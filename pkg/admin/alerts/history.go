@@ -36,14 +36,15 @@ func (s *Sender) Recent(ctx context.Context) (list []Entry, err error) {
 	return list, err
 }
 
-// Collect returns the evidence from which alerts are judged, and gives them a pass with it. It also works without a URL.
-func (s *Sender) Collect(ctx context.Context) observe.Evidence {
+// Collect returns the verdicts from which alerts follow, and gives them a pass with it. It also works without a URL.
+func (s *Sender) Collect(ctx context.Context) judge.Result {
 	began := time.Now()
 	all := func(ctx context.Context, _ config.Config) observe.Machines { return s.askAll(ctx) }
 	e := judge.Collect(ctx, observe.Evidence{Scope: observe.ForDaemon, Config: s.Machine.Backups()}, observe.Options{Machines: all})
+	judged := judge.Assess(ctx, e)
 	h := s.handoff.Load()
 	if h != nil && ctx.Err() == nil {
-		h.offer(observation{self: s.Config.Node.Name, machines: e.Machines, survey: judge.Survey(e)}, began)
+		h.offer(observation{self: s.Config.Node.Name, machines: e.Machines, survey: surveyOf(judged)}, began)
 	}
-	return e
+	return judged
 }

@@ -61,9 +61,11 @@ func (s *story) minute(e observation) {
 // observed returns what the server "one" makes of some evidence and machines.
 func observed(e observe.Evidence, machines ...observe.Machine) observation {
 	e.Server = true
+	e.Scope = observe.ForDaemon
+	e.API.URL = "https://one"
 	e.Config.Node.Name = "one"
 	e.Machines.List = machines
-	return observation{self: "one", machines: e.Machines, survey: judge.Survey(e)}
+	return observation{self: "one", machines: e.Machines, survey: surveyOf(judge.Of(e))}
 }
 
 func agentHas(problems ...health.Problem) observation {
@@ -196,10 +198,10 @@ func TestSecondProblemOfAnObjectGetsAMessage(t *testing.T) {
 func TestFailedCheckResolvesNothingAndIsReportedIfItLasts(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, config.AlertText)
-	down := issue.Survey{Problems: []health.Problem{{Code: issue.SiteDown, Object: "shop"}}, Checked: []health.Code{issue.SiteDown}}
-	blind := issue.Survey{Problems: []health.Problem{{Code: issue.CheckFailed, Severity: health.Warning}}}
-	for _, survey := range []issue.Survey{down, down, blind, blind} {
-		s.minute(observation{survey: survey})
+	down := survey{Alerts: raised("", []health.Problem{{Code: issue.SiteDown, Object: "shop"}}), Checked: []health.Code{issue.SiteDown}}
+	blind := survey{Alerts: raised("", []health.Problem{{Code: issue.CheckFailed, Severity: health.Warning}})}
+	for _, each := range []survey{down, down, blind, blind} {
+		s.minute(observation{survey: each})
 	}
 	if got := s.messages(); len(got) != 1 || !strings.Contains(got[0], "ERROR site-down") {
 		t.Errorf("after a short gap: got %q, want only the site", got)

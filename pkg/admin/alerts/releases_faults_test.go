@@ -75,14 +75,14 @@ func checkDivergedCopyKeepsAlert(t *testing.T, cfg config.Config, old alert) {
 	s.ledger[old.key()] = old
 	e := observation{self: old.Server}
 	e.machines.List = []observe.Machine{{Name: old.Node, Server: true, Report: observe.Report{Leads: true}}}
-	e.survey.Reported = map[string][]health.Problem{old.Node: {standby.Diverged(old.Node, entries[0])}}
+	e.survey.Alerts = raised(old.Node, []health.Problem{standby.Diverged(old.Node, entries[0])})
 	for range 3 {
 		s.minute(e)
 	}
 	if len(s.received) > 0 {
 		t.Fatalf("while the copy exists, the webhook gets %q", <-s.received)
 	}
-	e.survey.Reported = nil
+	e.survey.Alerts = nil
 	for range 3 {
 		s.minute(e)
 	}

@@ -53,9 +53,9 @@ func checkOldAlertEnds(t *testing.T, old alert) {
 	s := newStory(t, config.AlertText)
 	old.Told = s.to.id() // the webhook of the fixture no longer exists
 	s.ledger[old.key()] = old
-	well := observation{self: old.Server, survey: issue.Survey{Checked: []health.Code{old.Code}}}
+	well := observation{self: old.Server, survey: survey{Checked: []health.Code{old.Code}}}
 	failing := well
-	failing.survey.Problems = []health.Problem{{Code: old.Code, Object: old.Object, Severity: old.Severity, Cause: old.Cause}}
+	failing.survey.Alerts = raised("", []health.Problem{{Code: old.Code, Object: old.Object, Severity: old.Severity, Cause: old.Cause}})
 	for range 3 {
 		s.minute(failing)
 	}

@@ -150,7 +150,7 @@ func (s *Sender) observe(ctx context.Context, ofHistory *handoff) (_ view, acts 
 	}
 	e := judge.Collect(ctx, observe.Evidence{Scope: observe.ForDaemon, Config: s.Machine.Backups()}, observe.Options{Machines: withAgents})
 	o.machines = e.Machines
-	o.survey = judge.Survey(e)
+	o.survey = surveyOf(judge.Assess(ctx, e))
 	return newView(o, s.LeaderComponents), true
 }
 

@@ -9,8 +9,8 @@ import (
 
 func TestSilentNodeEndsNoAlertAboutAService(t *testing.T) {
 	t.Parallel()
-	survey := issue.Survey{Checked: []health.Code{issue.ServiceDown}, Unanswered: []string{"Service/home/broker"}}
-	v := newView(observation{survey: survey}, nil)
+	s := survey{Checked: []health.Code{issue.ServiceDown}, Undecided: undecided("Service/home/broker")}
+	v := newView(observation{survey: s}, nil)
 	for object, ends := range map[string]bool{"Service/home/broker": false, "Service/home/dns": true} {
 		if got := v.covers(alert{Code: issue.ServiceDown, Object: object, Source: fromSurvey}); got != ends {
 			t.Errorf("the alert about %s can end: %t", object, got)

@@ -30,7 +30,7 @@ const (
 type observation struct {
 	self     string
 	machines observe.Machines
-	survey   issue.Survey
+	survey   survey
 	// newTerm is set if this server has just become the leader. The components of a new leader have not found
 	// their problems yet.
 	newTerm bool
@@ -59,29 +59,30 @@ type view struct {
 	problems map[string]alert
 }
 
-// newView collects the problems. Those of components that move with the leader belong to no node.
 func newView(e observation, leaderComponents []string) view {
 	v := view{e, map[string]alert{}}
-	v.add(fromSurvey, "", e.survey.Problems...)
-	for _, m := range e.machines.List {
-		for _, p := range e.survey.Reported[m.Name] {
-			switch {
-			case m.Server && p.Code == webhookFailed: // over by the time that it arrives
-			case m.Server && slices.Contains(leaderComponents, p.Component):
-				v.add(fromLeader, "", p)
-			default:
-				v.add(fromMachine, m.Name, p)
-			}
-		}
-	}
+	v.add(e.survey.Alerts, leaderComponents)
 	return v
 }
 
-func (v view) add(from source, node string, problems ...health.Problem) {
+// add collects the problems. Those of components that move with the leader belong to no node.
+func (v view) add(issues []issue.Issue, leaderComponents []string) {
 	clean := func(text string, limit int) string {
 		return printable.Shorten(printable.Line(printable.Redact(text)), limit)
 	}
-	for _, p := range problems {
+	for _, f := range issues {
+		p := f.Problem()
+		from := fromMachine
+		node := f.Reporter
+		switch m, _ := v.machines.Named(f.Reporter); {
+		case f.Reporter == "":
+			from = fromSurvey
+		case m.Server && p.Code == webhookFailed: // over by the time that it arrives
+			continue
+		case m.Server && slices.Contains(leaderComponents, p.Component):
+			from = fromLeader
+			node = ""
+		}
 		a := alert{
 			Code: health.Code(clean(string(p.Code), 60)), Object: clean(p.Object, 340), Node: node, Severity: health.Error,
 			Remedy: clean(p.Remedy, 240), Source: from, Component: clean(p.Component, 60), Server: v.self,
@@ -90,9 +91,7 @@ func (v view) add(from source, node string, problems ...health.Problem) {
 		if a.Code == issue.SiteDown && !strings.Contains(a.Remedy, "kelp doctor") {
 			a.Remedy = strings.TrimSuffix("kelp doctor; "+a.Remedy, "; ")
 		}
-		if from == fromSurvey {
-			a.Root = shortRoot(v.survey.Roots[issue.ProblemID{Code: p.Code, Object: p.Object}])
-		}
+		a.Root = shortRoot(f.Root)
 		if isOfSchedule(a.Code) {
 			a.LastSnapshot = v.survey.LastSnapshot.UTC()
 		}

@@ -36,8 +36,8 @@ func TestOnlyServersSpeakForTheLeader(t *testing.T) {
 
 func TestEndNeedsEvidence(t *testing.T) {
 	t.Parallel()
-	v := newView(observation{survey: issue.Survey{Nodes: []string{"lost", "no-kubelet"},
-		Problems: []health.Problem{{Code: issue.NodeLost, Object: "lost"}}, Checked: []health.Code{issue.NodeLost, issue.NodePressure},
+	v := newView(observation{survey: survey{Nodes: []string{"lost", "no-kubelet"},
+		Alerts: raised("", []health.Problem{{Code: issue.NodeLost, Object: "lost"}}), Checked: []health.Code{issue.NodeLost, issue.NodePressure},
 	}}, nil)
 	for a, want := range map[alert]bool{
 		{Source: fromMachine, Node: "deleted"}:                          true,
@@ -58,7 +58,7 @@ func TestWellMeansNoLastingError(t *testing.T) {
 	t.Parallel()
 	broken := newView(agentHas(health.Problem{Code: "x"}), nil)
 	warned := newView(agentHas(health.Problem{Code: "x", Severity: health.Warning}), nil)
-	noAPI := newView(observation{survey: issue.Survey{Problems: []health.Problem{{Code: issue.APIUnavailable}}}}, nil)
+	noAPI := newView(observation{survey: survey{Alerts: raised("", []health.Problem{{Code: issue.APIUnavailable}})}}, nil)
 	for name, right := range map[string]bool{
 		"new error":                 broken.well(nil),
 		"lasting error":             !broken.well(broken.problems),
@@ -82,4 +82,21 @@ func TestAlertOfSitePointsToTheDoctorOnce(t *testing.T) {
 			t.Errorf("got %+v, want the remedy %q", list, want)
 		}
 	}
+}
+
+// raised returns the issues for the problems that a machine has reported, or the judge has found.
+func raised(reporter string, problems []health.Problem) (list []issue.Issue) {
+	for _, p := range problems {
+		f := issue.FromProblem(p)
+		f.Reporter = reporter
+		list = append(list, f.Raise(p.Code, f.Severity(), p.Cause, p.Remedy))
+	}
+	return list
+}
+
+func undecided(services ...string) (list []issue.Issue) {
+	for _, id := range services {
+		list = append(list, issue.Undecided(issue.ServiceDown, id))
+	}
+	return list
 }

@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/addons"
-	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -52,7 +51,7 @@ func TestAllThatWaitsForCertManagerIsOneFinding(t *testing.T) {
 	e.Cluster.OtherSites = []unstructured.Unstructured{decoded[unstructured.Unstructured](t, gateway)}
 	checkOneFinding(t, e, "warning Ingress shop/web waits", "cert-manager is not installed", "also Gateway shop/edge",
 		"install cert-manager", "gateway.acme.email")
-	if s := sites.Judge(e)[0]; s.State != issue.Degraded || !strings.Contains(fmt.Sprint(s.Problems), "cert-manager") {
+	if s := sitesOf(e)[0]; s.State != issue.Degraded || !strings.Contains(fmt.Sprint(s.Problems), "cert-manager") {
 		t.Errorf("the site is %s, with the problems %q", s.State, s.Problems)
 	}
 	e.Config.Components.Disable = []string{"gateway"}
@@ -80,7 +79,7 @@ func TestCertManagerIsNotBlamedWithoutEvidence(t *testing.T) {
 	} {
 		e := withIngressForCertManager()
 		change(&e)
-		if found := addons.CheckAbsent(e); len(found) > 0 {
+		if found := issue.Group(addons.CheckAbsent(e)); len(found) > 0 {
 			t.Errorf("%s: got %+v", name, found)
 		}
 	}
@@ -100,7 +99,7 @@ func TestServicesThatWaitForMetalLB(t *testing.T) {
 	checkOneFinding(t, e, "problem Service shop/dns", "cannot be reached", "MetalLB is not installed", "remove servicelb from components.disable")
 
 	e.Cluster.LoadBalancers[0].Spec.LoadBalancerIP = "10.0.0.80"
-	if found := addons.CheckAbsent(e); len(found) > 0 {
+	if found := issue.Group(addons.CheckAbsent(e)); len(found) > 0 {
 		t.Errorf("a request for a specific address needs no MetalLB: %+v", found)
 	}
 }
@@ -119,7 +118,7 @@ func TestManifestsAndChartsThatWaitForKindsOfAddon(t *testing.T) {
 	}}
 	e.Cluster.Addons = []apis.Addon{manifest}
 	e.Cluster.Charts = []apis.HelmChart{chart}
-	got := fmt.Sprint(addons.CheckAbsent(e))
+	got := fmt.Sprint(issue.Group(addons.CheckAbsent(e)))
 	if !inOrder(got, []string{"Addon shop/pools", "MetalLB is not installed", "HelmChart shop/operator", "cert-manager is not installed"}) {
 		t.Errorf("got %s", got)
 	}
@@ -130,7 +129,7 @@ func TestSitesThatWaitForControllerNameTheDisabledGateway(t *testing.T) {
 	const enable = "remove gateway from components.disable"
 	e := healthy()
 	e.Cluster.OtherSites = []unstructured.Unstructured{decoded[unstructured.Unstructured](t, "{kind: IngressRoute, metadata: {name: web}}")}
-	if found := addons.CheckAbsent(e); len(found) > 0 {
+	if found := issue.Group(addons.CheckAbsent(e)); len(found) > 0 {
 		t.Errorf("the gateway serves the route, but got %+v", found)
 	}
 	e.Config.Components.Disable = []string{"gateway"}

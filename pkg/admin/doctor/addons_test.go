@@ -43,7 +43,7 @@ func TestLonghornNeedsTheKubeletDirectory(t *testing.T) {
 		var d appsv1.Deployment
 		d.Name, d.Spec.Template = "longhorn-driver-deployer", templateFrom(t, "containers: ["+container+"]")
 		e.Cluster.Deployments = []appsv1.Deployment{d, {}}
-		wantOnly(t, container, storage.CheckLonghorn(e), want)
+		wantOnly(t, container, issue.Group(storage.CheckLonghorn(e)), want)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestLonghornNeedsISCSI(t *testing.T) {
 		e, p := observe.Evidence{LacksISCSI: c.lacks}, waitingPod("p", "CrashLoopBackOff", "")
 		p.Labels, p.Spec.NodeName = map[string]string{"app": c.app}, c.node
 		e.Config.Node.Name, e.Cluster.Pods = "here", []corev1.Pod{p}
-		wantOnly(t, c, storage.CheckLonghorn(e), c.want)
+		wantOnly(t, c, issue.Group(storage.CheckLonghorn(e)), c.want)
 	}
 }
 
@@ -80,11 +80,11 @@ func TestRoleLabelsOfK3sAreExplained(t *testing.T) {
 		server.Labels = map[string]string{"node-role.kubernetes.io/control-plane": ""}
 		template := templateFrom(t, spec)
 		e.Cluster.Nodes, e.Cluster.DaemonSets = []corev1.Node{{}, server}, []appsv1.DaemonSet{{Spec: appsv1.DaemonSetSpec{Template: template}}}
-		wantOnly(t, spec, workloads.CheckRoleSelectors(e), want)
+		wantOnly(t, spec, issue.Group(workloads.CheckRoleSelectors(e)), want)
 		pod := corev1.Pod{Spec: template.Spec}
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Message: "2 node(s) didn't match Pod's node affinity/selector"}}
 		e.Cluster.Pods = []corev1.Pod{pod}
-		next := workloads.CheckPods(e)[0].Next[0]
+		next := issue.Group(workloads.Check(e))[0].Next[0]
 		if !strings.Contains(next, want) {
 			t.Errorf("%s: the advice for a pod is %q, want %q", spec, next, want)
 		}

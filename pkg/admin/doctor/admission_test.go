@@ -134,7 +134,7 @@ func TestAdmissionAndAggregatedAPIs(t *testing.T) {
 		e := healthy()
 		setWebhooks(&e, webhook("w", 0, "widgets"))
 		change(&e)
-		if list := admission.Check(e); slices.ContainsFunc(list, issue.Issue.NeedsAttention) {
+		if list := issue.Group(admission.Check(e)); slices.ContainsFunc(list, issue.Issue.NeedsAttention) {
 			t.Errorf("%s is reported: %+v", name, list)
 		}
 	}

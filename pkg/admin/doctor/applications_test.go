@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
 	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
@@ -22,8 +21,8 @@ func TestSummaryCountsWhatUsersOwn(t *testing.T) {
 		e := healthy()
 		addSite(&e)
 		change(&e)
-		a := judge.All(e).Applications()
-		if got := fmt.Sprintf("%s, workloads {%d %v}, %d problems", sites.Judge(e)[0].State, a.Workloads.Total, a.Workloads.NotReady, a.Problems); got != want {
+		a := judge.Of(e).Applications
+		if got := fmt.Sprintf("%s, workloads {%d %v}, %d problems", sitesOf(e)[0].State, a.Workloads.Total, a.Workloads.NotReady, a.Problems); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -25,7 +26,7 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 	} {
 		s.Claim = "shop/data"
 		e := observe.Evidence{Volumes: observe.Volumes{List: []volumelist.Status{s}}}
-		if got := fmt.Sprint(backups.CheckVolumeBackups(e)); !strings.Contains(got, want) {
+		if got := fmt.Sprint(issue.Group(backups.CheckVolumeBackups(e))); !strings.Contains(got, want) {
 			t.Errorf("%+v: %q is not in %s", s, want, got)
 		}
 	}
@@ -34,11 +35,11 @@ func TestVolumeBackupsAreDiagnosed(t *testing.T) {
 func TestOmittedClaimIsNamedIfVolumesAreBackedUp(t *testing.T) {
 	t.Parallel()
 	e := observe.Evidence{Volumes: observe.Volumes{List: []volumelist.Status{{Claim: "shop/photos", Omitted: "CSI"}, {Claim: "shop/cache", Omitted: "CSI", Excluded: true}}}}
-	if got := backups.CheckVolumeBackups(e); len(got) > 0 {
+	if got := issue.Group(backups.CheckVolumeBackups(e)); len(got) > 0 {
 		t.Errorf("without backups of volumes: %v", got)
 	}
 	e.Config.Snapshots.Volumes = true
-	if got := backups.CheckVolumeBackups(e); len(got) != 1 || !strings.Contains(fmt.Sprint(got), "shop/photos is not backed up") {
+	if got := issue.Group(backups.CheckVolumeBackups(e)); len(got) != 1 || !strings.Contains(fmt.Sprint(got), "shop/photos is not backed up") {
 		t.Errorf("got %v", got)
 	}
 }

@@ -21,7 +21,9 @@ func ReadChanges(ctx context.Context, e *observe.Evidence, user rest.Impersonati
 	}
 	e.Cluster.History, err = changes.ObserveAll(ctx, *e, client, metav1.NamespaceAll)
 	if err != nil {
-		e.Cluster.History = judge.ObserveChanges(ctx, *e, client)
+		asUser := *e
+		asUser.Client = client
+		e.Cluster.History = changes.Observe(ctx, asUser, judge.Of(*e).Verdicts)
 	}
 	return err
 }

@@ -25,7 +25,7 @@ func TestFailedChartsAreReported(t *testing.T) {
 	fault{chart("True"), issue.Problem, []string{"charts: HelmChart kube-system/web failed", "set text", "kelp kubectl -n kube-system describe helmchart web"}}.check(t, "failed")
 	var e observe.Evidence
 	chart("False")(&e)
-	if list := addons.CheckCharts(e); len(list) > 0 {
+	if list := issue.Group(addons.CheckCharts(e)); len(list) > 0 {
 		t.Errorf("an installed chart is reported: %v", list)
 	}
 }
@@ -42,7 +42,7 @@ func TestLostValuesOfTraefikAreReported(t *testing.T) {
 	fault{values(false, "no dashboard"), issue.Warning, []string{"no dashboard"}}.check(t, "no limit")
 	e := observe.Evidence{Now: metav1.Now().Time}
 	values(false)(&e)
-	if list := addons.CheckCharts(e); len(list) > 0 {
+	if list := issue.Group(addons.CheckCharts(e)); len(list) > 0 {
 		t.Errorf("values that the gateway applies are reported: %v", list)
 	}
 }

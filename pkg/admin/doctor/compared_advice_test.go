@@ -72,7 +72,7 @@ func TestArgumentsInTheNameOfAProgramAreNotShown(t *testing.T) {
 		} {
 			e := healthy()
 			fail(addCompared(t, &e, 1, fmt.Sprintf(container, item)))
-			if got := fmt.Sprint(Diagnose(e).Findings, judge.All(e)); strings.Contains(got, "hunter2") {
+			if got := fmt.Sprint(Diagnose(e).Findings, judge.Of(e).Verdicts); strings.Contains(got, "hunter2") {
 				t.Errorf("%s with %q shows the password:\n%s", container, item, got)
 			}
 		}

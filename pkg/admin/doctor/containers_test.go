@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 )
 
 func TestCauseNamesImageOnce(t *testing.T) {
@@ -14,7 +15,7 @@ func TestCauseNamesImageOnce(t *testing.T) {
 		p.Status.ContainerStatuses[0].Image = image
 		e := healthy()
 		e.Cluster.Pods = append(e.Cluster.Pods, p)
-		if cause := workloads.CheckPods(e)[0].Cause; cause != image+" does not exist in the registry: not found" {
+		if cause := issue.Group(workloads.Check(e))[0].Cause; cause != image+" does not exist in the registry: not found" {
 			t.Error(cause)
 		}
 	}

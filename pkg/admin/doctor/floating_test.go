@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/network"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -27,7 +28,7 @@ func TestFloatingAddressesWithoutAHolderAreReported(t *testing.T) {
 		e := observe.Evidence{Status: &localapi.Status{}, Floating: []floating.Status{s}}
 		e.Cluster.Nodes = make([]corev1.Node, 1)
 		e.Cluster.Nodes[0].Name = "off"
-		got := network.CheckFloating(e)
+		got := issue.Group(network.CheckFloating(e))
 		if len(got) != 1 || !strings.HasPrefix(string(got[0].Level)+" "+got[0].Text, want) || !strings.Contains(got[0].Cause, s.MAC+s.Problem) {
 			t.Errorf("got %+v, want %q", got, want)
 		}
@@ -45,12 +46,12 @@ func TestOtherLoadBalancersBesideServiceLBAreReported(t *testing.T) {
 		var e observe.Evidence
 		pod := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Image: image}}}, Status: corev1.PodStatus{Phase: corev1.PodRunning}}
 		e.Cluster.Pods = []corev1.Pod{pod, pod}
-		got := network.CheckOtherLoadBalancers(e)
+		got := issue.Group(network.CheckOtherLoadBalancers(e))
 		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.HasPrefix(got[0].Text, want+" runs beside servicelb")) {
 			t.Errorf("%s: got %+v, want %q", image, got, want)
 		}
 		e.Config.Components.Disable = []string{"servicelb"}
-		if got := network.CheckOtherLoadBalancers(e); len(got) > 0 {
+		if got := issue.Group(network.CheckOtherLoadBalancers(e)); len(got) > 0 {
 			t.Errorf("%s without servicelb: %+v", image, got)
 		}
 	}

@@ -37,7 +37,7 @@ func checkStories(t *testing.T, stories map[string]story) {
 		e := healthy()
 		s.change(addApplication(&e, "web", 1))
 		var got string
-		for _, f := range judge.CheckApplications(e) {
+		for _, f := range issue.Group(judge.Of(e).Issues) {
 			if f.NeedsAttention() {
 				got += fmt.Sprintln(f.Line(), f.Next)
 			}
@@ -46,7 +46,7 @@ func checkStories(t *testing.T, stories map[string]story) {
 			t.Errorf("%s: got %q, want %q", name, got, s.want)
 		}
 		var alert health.Code
-		for _, p := range judge.Survey(e).Problems {
+		for _, p := range surveyOf(e).Problems {
 			alert += p.Code
 		}
 		if alert != s.alert {

@@ -12,8 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
-
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 )
 
 // serveLogs returns a client of an API that answers each request for a log with a status and a text.
@@ -84,7 +82,7 @@ func TestAlertsQuoteNoContainer(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	addApplication(&e, "web", 1).stop(0, waitingPod("", "RunContainerError", "exec: hunter2").Status)
-	if got := fmt.Sprint(judge.Survey(e).Problems); !strings.Contains(got, "cannot start") || strings.Contains(got, "hunter2") {
+	if got := fmt.Sprint(surveyOf(e).Problems); !strings.Contains(got, "cannot start") || strings.Contains(got, "hunter2") {
 		t.Errorf("the alerts are %s", got)
 	}
 }

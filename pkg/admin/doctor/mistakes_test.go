@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
 	"github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
@@ -43,14 +43,16 @@ func TestMountThatFailsIsNamed(t *testing.T) {
 func TestRunsOfACronJobAreOneFinding(t *testing.T) {
 	t.Parallel()
 	e := healthy()
+	e.Cluster.CronJobs = []batchv1.CronJob{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "dump", UID: "cron"}}}
 	for i := range 3 {
 		name := fmt.Sprint("dump-", i)
 		addJob(&e, name, time.Minute, "", "cron")
+		e.Cluster.Jobs[i].OwnerReferences = []metav1.OwnerReference{{Kind: "CronJob", Name: "dump", UID: "cron", Controller: new(true)}}
 		p := waitingPod(name+"-x", "CrashLoopBackOff", "")
 		p.OwnerReferences = []metav1.OwnerReference{{Kind: "Job", Name: name, Controller: new(true)}}
 		e.Cluster.Pods = append(e.Cluster.Pods, p)
 	}
-	if got := workloads.CheckPods(e); !strings.Contains(got[0].Text, "and 2 more like this") {
+	if got := issue.Group(workloads.Check(e)); !strings.Contains(got[0].Text, "and 2 more like this") {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -100,29 +102,6 @@ func TestAddressThatAReadyPodSurvivesIsNoCause(t *testing.T) {
 	}
 }
 
-func TestNewPodEndsAnAlertOnlyIfNoRequestFails(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		age  time.Duration
-		seen routing.Outcomes
-		ends bool
-	}{
-		"not yet visited": {time.Minute, routing.Outcomes{}, false},
-		"it fails, too":   {time.Hour, routing.Outcomes{Requests: 1, Failed: 1}, false},
-		"only files work": {time.Hour, routing.Outcomes{Requests: 9, Failed: 1, HomeFails: true}, false},
-		"nothing fails":   {time.Hour, routing.Outcomes{}, true},
-	} {
-		e := healthy()
-		addSite(&e)
-		e.Cluster.Pods[0].Status.Conditions[0].LastTransitionTime = ago(c.age)
-		e.Traffic.Outcomes = routing.RecentOutcomes{"Ingress/shop/web": c.seen}
-		newPod, unvisited := judge.Survey(e).Unvisited["Ingress/shop/web"]
-		if !unvisited || newPod.IsZero() == c.ends {
-			t.Errorf("%s: got unvisited %t, with a pod from %s", name, unvisited, newPod)
-		}
-	}
-}
-
 func TestSiteWhoseHomePageHasJustFailedIsNotReady(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -138,10 +117,10 @@ func TestSiteWhoseHomePageHasJustFailedIsNotReady(t *testing.T) {
 		addSite(&e)
 		e.Cluster.Pods[0].Status.Conditions[0].LastTransitionTime = ago(time.Minute)
 		e.Traffic.Outcomes = routing.RecentOutcomes{"Ingress/shop/web": c.seen}
-		if got := sites.Judge(e)[0]; got.State != c.want {
+		if got := sitesOf(e)[0]; got.State != c.want {
 			t.Errorf("%s: got %+v, want %s", name, got, c.want)
 		}
-		if judge.Survey(e).Has(issue.SiteDown) {
+		if surveyOf(e).Has(issue.SiteDown) {
 			t.Errorf("%s: one visitor has caused an alert", name)
 		}
 	}
@@ -157,7 +136,7 @@ func TestSidecarDoesNotHideAFailedJob(t *testing.T) {
 		p.Status.ContainerStatuses = decoded[[]corev1.ContainerStatus](t, "[{name: c, state: {terminated: {exitCode: 1}}}, {name: proxy, ready: true, state: {running: {}}}]")
 		p.Status.ContainerStatuses[0].State.Terminated.FinishedAt = ago(age)
 		e.Cluster.Pods = []corev1.Pod{p}
-		checkSurveyed(t, judge.Survey(e).Problems, want...)
+		checkSurveyed(t, surveyOf(e).Problems, want...)
 	}
 }
 
@@ -169,7 +148,7 @@ func TestFailedRequestsShowTheLogOfTheDatabase(t *testing.T) {
 		addApplication(&e, "web", 1)
 		e.Cluster.Pods[len(e.Cluster.Pods)-1].Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DB_HOST", Value: "db"}}
 		e.Traffic.Outcomes["Ingress/shop/web"] = routing.Outcomes{Requests: 32, Failed: failed, Status: 500}
-		got := sites.Check(e)
+		got := issue.Group(sites.Check(e))
 		if len(got) != 1 || got[0].Level != level || !inOrder(fmt.Sprint(got[0].LogSources), []string{"web-0", "db-0"}) {
 			t.Errorf("%d failures: want a %s with both logs, got %+v", failed, level, got)
 		}

@@ -128,12 +128,12 @@ func TestNetworkAndDNS(t *testing.T) {
 	for name, change := range map[string]func(*observe.Evidence){
 		"without DNS": func(e *observe.Evidence) { e.DNS = observe.DNS{} },
 		"without the Service": func(e *observe.Evidence) {
-			e.DNS.Err, e.Cluster.DNS, e.Cluster.Errs = "timeout", nil, map[string]string{"services": "timeout"}
+			e.DNS.Err, e.Cluster.DNS, e.Cluster.Errs = "timeout", nil, map[string]string{"backends": "timeout"}
 		},
 	} {
 		e := healthy()
 		change(&e)
-		if list := network.CheckDNS(e); len(list) != 0 {
+		if list := issue.Group(network.CheckDNS(e)); len(list) != 0 {
 			t.Errorf("%s: %+v", name, list)
 		}
 	}

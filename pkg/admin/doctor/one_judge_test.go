@@ -182,39 +182,23 @@ func TestStatusIsNeverWellWhileDoctorFindsProblem(t *testing.T) {
 		for range r.IntN(3) {
 			faultsOfCluster[r.IntN(len(faultsOfCluster))].change(&e)
 		}
+		concerns := judge.Of(e).Verdicts.Concerns()
 		for range r.IntN(3) {
 			doctorsObservations[r.IntN(len(doctorsObservations))](&e)
 		}
 		report := Diagnose(e)
-		concerns := judge.All(e.Judged()).Concerns()
 		if concerns == "" {
 			well++
 		}
 		if concerns == "" && report.Count(issue.Problem) > 0 {
 			t.Fatalf("seed %d: the status has no concerns, but the doctor says:\n%s", seed, printed(t, report))
 		}
-		found := judge.Check(e)
-		for i, f := range confirmed(e, slices.Clone(found)) {
-			if f.Level != found[i].Level {
-				t.Fatalf("seed %d: the problem %q rests on evidence that the status lacks", seed, f.Text)
-			}
-		}
-		for _, f := range run(e, slices.Concat(machineAdvice, clusterAdvice)) {
-			if f.Level == issue.Problem {
-				t.Fatalf("seed %d: only the doctor finds the problem %q", seed, f.Text)
-			}
+		if concerns == "" && report.Concerns != "" {
+			t.Fatalf("seed %d: the status says %q, and the doctor %q", seed, concerns, report.Concerns)
 		}
 	}
 	if well < 100 || well > 1900 {
 		t.Errorf("%d of the states were well", well)
-	}
-}
-
-func TestProblemThatJudgeLacksIsOnlyAWarning(t *testing.T) {
-	t.Parallel()
-	got := confirmed(healthy(), []issue.Issue{issue.NewProblem(issue.SubjectNetwork, "a check of the doctor fails", "")})
-	if got[0].Level != issue.Warning {
-		t.Errorf("got %+v", got)
 	}
 }
 
@@ -223,15 +207,15 @@ func TestFailedCheckOfHostIsAWarningOfItsMachine(t *testing.T) {
 	e := healthy()
 	stale := health.Problem{Code: issue.MachineProblem, Object: "other software", Severity: health.Warning}
 	e.Machines.List = []observe.Machine{{Name: "main", Server: true, Report: observe.Report{Problems: []health.Problem{stale}}}}
-	checkSurveyed(t, judge.Survey(e).Reported["main"], "machine-problem other software warning")
+	checkSurveyed(t, surveyOf(e).Reported["main"], "machine-problem other software warning")
 
 	e.Host = []issue.Issue{issue.NewProblem("cgroups", "the controller memory is missing", "")}
-	checkSurveyed(t, judge.Survey(e).Reported["main"], "machine-problem cgroups warning")
+	checkSurveyed(t, surveyOf(e).Reported["main"], "machine-problem cgroups warning")
 	if got := Diagnose(e).Summary(); got != "1 problem" {
 		t.Errorf("the doctor finds %s", got)
 	}
 	e.Server = false
-	if judge.All(e).Concerns() == "" {
+	if judge.Of(e).Verdicts.Concerns() == "" {
 		t.Error("the status of an agent misses it")
 	}
 }
@@ -241,11 +225,11 @@ func TestProblemsOfClusterAlertAsWarnings(t *testing.T) {
 	for _, c := range faultsOfCluster {
 		e := healthy()
 		c.change(&e)
-		if Diagnose(e).Count(issue.Problem) == 0 || judge.All(e).Concerns() == "" {
+		if Diagnose(e).Count(issue.Problem) == 0 || judge.Of(e).Verdicts.Concerns() == "" {
 			t.Errorf("%s: the doctor or the status misses it", c.name)
 		}
 		e.Status = nil // as for the alerts
-		alerts := judge.Survey(e).Problems
+		alerts := surveyOf(e).Problems
 		isOneWarning := len(alerts) == 1 && alerts[0].Code == c.alert && alerts[0].Severity == health.Warning
 		if isOneWarning != (c.alert != "") || len(alerts) > 1 {
 			t.Errorf("%s: got the alerts %+v", c.name, alerts)
@@ -259,15 +243,15 @@ func TestEffectsOfLostNodeGetNoAlertOfTheirOwn(t *testing.T) {
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("far"))
 	e.Cluster.Nodes[1].Status.Conditions[0].Status = corev1.ConditionUnknown
 	e.Connections = []observe.Connection{{Node: "far", Address: "10.0.0.2:10250", Err: "i/o timeout"}}
-	checkSurveyed(t, judge.Survey(e).Problems, "node-lost far error")
+	checkSurveyed(t, surveyOf(e).Problems, "node-lost far error")
 }
 
 func TestRecoveredWorkloadIsNeitherDownNorTrusted(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	addGitea(&e).recoverFromCrashes(0)
-	checkSurveyed(t, judge.Survey(e).Problems)
-	list := judge.All(e).Of(issue.Workload)
+	checkSurveyed(t, surveyOf(e).Problems)
+	list := judge.Of(e).Verdicts.Of(issue.Workload)
 	v := list[slices.IndexFunc(list, func(v issue.Verdict) bool { return v.Name == "gitea" })]
 	if v.State != issue.Degraded { // the gate of upgrades relies on each workload that is ready
 		t.Errorf("the workload is %s", v.State)
@@ -281,10 +265,10 @@ func TestStuckRolloutNeedsAttentionOnce(t *testing.T) {
 	a.rollOut()
 	a.crash(0)
 	isRepeated := func() bool {
-		return slices.ContainsFunc(judge.All(e), func(v issue.Verdict) bool { return v.Kind == issue.KindApplications && v.Redundant })
+		return slices.ContainsFunc(judge.Of(e).Verdicts, func(v issue.Verdict) bool { return v.Kind == issue.KindApplications && v.Redundant })
 	}
-	if !isRepeated() || judge.All(e).Concerns() != "needs attention: 1 problem in applications" {
-		t.Errorf("got %+v", judge.All(e))
+	if !isRepeated() || judge.Of(e).Verdicts.Concerns() != "needs attention: 1 problem in applications" {
+		t.Errorf("got %+v", judge.Of(e).Verdicts)
 	}
 	e.Cluster.ChartConfigs = []apis.HelmChartConfig{{}}
 	if isRepeated() {
@@ -299,11 +283,11 @@ func TestMessagesForCommonFaults(t *testing.T) {
 	for _, c := range slices.Concat(faultsOfApplications, faultsOfCluster) {
 		e := healthy()
 		c.change(&e)
-		survey := judge.Survey(e)
+		survey := surveyOf(e)
 		if c.alert != "" && !survey.Has(c.alert) {
 			t.Errorf("%s: there is no alert %s", c.name, c.alert)
 		}
-		fmt.Fprintf(&text, "# %s\n\nstatus: %s\n", c.name, judge.All(e).Conclusion())
+		fmt.Fprintf(&text, "# %s\n\nstatus: %s\n", c.name, judge.Of(e).Verdicts.Conclusion())
 		for _, p := range slices.Concat(survey.Problems, survey.Reported["main"]) {
 			fmt.Fprintf(&text, "alert:  %s %s %s: %s\n", p.Severity, p.Code, p.Object, p.Cause)
 		}

@@ -7,6 +7,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
@@ -77,10 +78,10 @@ func TestServiceWithCustomSlicesIsNotBlamedWithoutEvidence(t *testing.T) {
 		e := withCustomSlice(t, "")
 		e.Cluster.Websites = nil
 		change(&e)
-		if found := append(sites.CheckClosedServices(e), sites.Check(e)...); len(found) > 0 {
+		if found := append(issue.Group(sites.CheckClosedServices(e)), issue.Group(sites.Check(e))...); len(found) > 0 {
 			t.Errorf("%s: got %+v", name, found)
 		}
-		if verdicts := sites.JudgeServices(e, nil); len(verdicts) > 0 {
+		if verdicts := sites.CheckServices(e); len(verdicts) > 0 {
 			t.Errorf("%s: got %+v", name, verdicts)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -69,7 +68,7 @@ func TestLoopsAreOverdueByTheirLastSuccess(t *testing.T) {
 			e := healthy()
 			e.Cluster.Snapshots = append(e.Cluster.Snapshots, old)
 			c.change(&e)
-			checkSurveyed(t, judge.Survey(e).Problems, c.want...)
+			checkSurveyed(t, surveyOf(e).Problems, c.want...)
 		})
 	}
 }

@@ -37,7 +37,7 @@ func TestSourceRangesCloseTheNodePortUnlessAnotherBalancerServesIt(t *testing.T)
 		s.Spec.LoadBalancerSourceRanges, e.Config.Components.Disable = c.ranges, c.disabled
 		e.OpenPorts = observe.ServicePorts(e.Config, []corev1.Service{s}, netip.MustParseAddr("192.0.2.1"))
 		var got []string
-		for _, f := range network.CheckOpenPorts(e) {
+		for _, f := range issue.Group(network.CheckOpenPorts(e)) {
 			if f.Level == issue.Warning {
 				got = f.Details
 			}

@@ -222,7 +222,7 @@ func TestSimilarPodsAreGrouped(t *testing.T) {
 		p.OwnerReferences = []metav1.OwnerReference{{Name: "web"}}
 		e.Cluster.Pods = append(e.Cluster.Pods, p, pendingPod(fmt.Sprintf("alone-%d", i), ""))
 	}
-	list := workloads.CheckPods(e)
+	list := issue.Group(workloads.Check(e))
 	if len(list) != 2 || list[0].Text != "pod shop/web-0: container c is in a crash loop (7 restarts), and 39 more like this" || len(list[1].Affected) != 40 {
 		t.Errorf("%d findings: %+v", len(list), list)
 	}

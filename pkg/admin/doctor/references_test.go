@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
@@ -154,9 +153,9 @@ func TestAlertsWithOneCauseHaveOneRoot(t *testing.T) {
 	addPendingApp(&e, "two", "two")
 	addApplication(&e, "web", 1).crash(0)
 	addApplication(&e, "api", 1).crash(0)
-	roots := judge.Survey(e).Roots
-	workload := func(id string) string { return roots[issue.ProblemID{Code: issue.WorkloadDown, Object: id}] }
-	site := func(id string) string { return roots[issue.ProblemID{Code: issue.SiteDown, Object: id}] }
+	roots := surveyOf(e).Roots
+	workload := func(id string) string { return roots[string(issue.WorkloadDown)+" "+id] }
+	site := func(id string) string { return roots[string(issue.SiteDown)+" "+id] }
 	if workload("Pod/shop/one") == "" || workload("Pod/shop/one") != workload("Pod/shop/two") {
 		t.Errorf("the missing class has several roots: %q", roots)
 	}
@@ -203,7 +202,7 @@ func TestAlertNamesSiteWithTwoBrokenReferencesOnce(t *testing.T) {
 		p.Unresolved = append(p.Unresolved, routing.Reference{Kind: "Service", Namespace: "shop", Name: name, Problem: name})
 	}
 	e.Cluster.Routes = append(e.Cluster.Routes, p)
-	got := judge.Survey(e).Problems[0].Cause
+	got := surveyOf(e).Problems[0].Cause
 	if strings.Count(got, "shop/blog") != 1 || !inOrder(got, []string{"shop/api does not exist", "shop/www does not exist"}) {
 		t.Errorf("got %q", got)
 	}

@@ -53,7 +53,7 @@ func TestClaimOfUnschedulablePodIsItsEffect(t *testing.T) {
 	checkPrinted(t, e, "pod shop/db is Pending", "insufficient cpu", "effects: PersistentVolumeClaim shop/db is not bound", "1 problem")
 
 	e.Cluster.Classes[0].VolumeBindingMode = new(storagev1.VolumeBindingImmediate)
-	if found := sites.CheckServed(e); len(found) > 0 {
+	if found := issue.Group(sites.CheckServed(e)); len(found) > 0 {
 		t.Errorf("the pod waits for this claim, and not the claim for the pod: %+v", found)
 	}
 }
@@ -65,7 +65,7 @@ func TestPendingClaimWithoutPodGetsNote(t *testing.T) {
 	checkPrinted(t, e, "note volumes PersistentVolumeClaim shop/db has no volume yet", "no pod uses it")
 
 	e.Cluster.Errs = map[string]string{"pods": "timeout"}
-	if found := sites.CheckServed(e); len(found) > 0 {
+	if found := issue.Group(sites.CheckServed(e)); len(found) > 0 {
 		t.Errorf("the pods are unknown, but got %+v", found)
 	}
 }
@@ -85,7 +85,7 @@ func TestReservedVolumeThatCannotSatisfyItsClaim(t *testing.T) {
 		e.Cluster.Claims = []corev1.PersistentVolumeClaim{claim}
 		volume := decoded[corev1.PersistentVolume](t, "{metadata: {name: usb}, spec: {"+spec+"}, status: {phase: Available}}")
 		e.Cluster.Volumes = []corev1.PersistentVolume{volume}
-		found := sites.CheckServed(e)
+		found := issue.Group(sites.CheckServed(e))
 		if (len(found) == 0) != (want == "") || !strings.Contains(fmt.Sprint(found), want) {
 			t.Errorf("%s: want %q, got %+v", spec, want, found)
 		}
@@ -194,12 +194,12 @@ func TestIngressRouteWithoutControllerIsFailingSite(t *testing.T) {
 	e.Config.Components.Disable = []string{"gateway"}
 	route := decoded[unstructured.Unstructured](t, "{kind: IngressRoute, metadata: {namespace: shop, name: web}}")
 	e.Cluster.OtherSites = []unstructured.Unstructured{route}
-	list := sites.Judge(e)
-	if len(list) != 1 || list[0].State != issue.Failing || !strings.Contains(fmt.Sprint(list[0].Verdict().Findings), "Traefik is not installed") {
+	list := sitesOf(e)
+	if len(list) != 1 || list[0].State != issue.Failing || !strings.Contains(fmt.Sprint(surveyOf(e).Problems), "Traefik is not installed") {
 		t.Errorf("got %+v", list)
 	}
 	route.SetCreationTimestamp(ago(time.Second))
-	if list := sites.Judge(e); len(list) > 0 {
+	if list := sitesOf(e); len(list) > 0 {
 		t.Errorf("Traefik may follow in a moment, but got %+v", list)
 	}
 }
@@ -213,7 +213,7 @@ func TestServiceWithoutAddressGetsTheSettingsThatServeIt(t *testing.T) {
 	checkOneFinding(t, e, "port 80/TCP is used", "add a free address to network.loadBalancerAddresses")
 
 	s.Status.Conditions[0].Message = "port 6443/TCP is used by kelp (API server)"
-	if found := fmt.Sprint(sites.CheckServed(e)); strings.Contains(found, "free address") {
+	if found := fmt.Sprint(issue.Group(sites.CheckServed(e))); strings.Contains(found, "free address") {
 		t.Errorf("no address has that port: %s", found)
 	}
 

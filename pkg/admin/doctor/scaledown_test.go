@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
@@ -19,7 +18,7 @@ func TestScaleDownIsNoProblem(t *testing.T) {
 		n.Status.Conditions[0].Status, n.Status.Conditions[0].LastTransitionTime = corev1.ConditionUnknown, ago(age)
 		e.Cluster.Nodes = append(e.Cluster.Nodes, n)
 		e.Connections = []observe.Connection{{Node: "spot", Address: "10.0.0.9:10250", Err: "timeout"}}
-		r, alerts := Diagnose(e), judge.Survey(e).Problems
+		r, alerts := Diagnose(e), surveyOf(e).Problems
 		if r.Summary() != want || len(alerts) != r.Count(issue.Problem) {
 			t.Errorf("after %s: want %s, got %+v and the alerts %v", age, want, r.Findings, alerts)
 		}

@@ -77,7 +77,7 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 	}
 	unknown := healthy()
 	ingress(ptr.To("alb"), networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "alb"}, Spec: networkingv1.IngressClassSpec{Controller: "ingress.k8s.aws/alb"}})(&unknown)
-	if list := sites.CheckServed(unknown); len(list) > 0 {
+	if list := issue.Group(sites.CheckServed(unknown)); len(list) > 0 {
 		t.Errorf("a controller whose pods cannot be recognized: %+v", list)
 	}
 	served := healthy()
@@ -86,7 +86,7 @@ func TestIngressesAndServicesWithoutController(t *testing.T) {
 	service(func(_ *observe.Evidence, s *corev1.Service) {
 		s.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.0.0.9"}}
 	})(&served)
-	if list := sites.CheckServed(served); len(list) > 0 {
+	if list := issue.Group(sites.CheckServed(served)); len(list) > 0 {
 		t.Errorf("with addresses: %+v", list)
 	}
 }
@@ -117,7 +117,7 @@ func TestClaimsWithoutVolume(t *testing.T) {
 	}
 	e := healthy()
 	claim(fast, class("nfs.test", storagev1.VolumeBindingWaitForFirstConsumer))(&e)
-	if list := sites.CheckServed(e); len(list) != 1 || list[0].NeedsAttention() {
+	if list := issue.Group(sites.CheckServed(e)); len(list) != 1 || list[0].NeedsAttention() {
 		t.Errorf("a claim that waits for its first pod: %+v", list)
 	}
 }
@@ -128,7 +128,7 @@ func TestManyObjectsWithTheSameReasonAreOneFinding(t *testing.T) {
 	for i := range 30 {
 		e.Cluster.Ingresses = append(e.Cluster.Ingresses, networkingv1.Ingress{ObjectMeta: inShop(fmt.Sprintf("web-%d", i))})
 	}
-	if list := sites.Check(e); len(list) != 1 || !strings.Contains(list[0].Text, "and 29 more like this") {
+	if list := issue.Group(sites.Check(e)); len(list) != 1 || !strings.Contains(list[0].Text, "and 29 more like this") {
 		t.Errorf("got %+v", list)
 	}
 }

@@ -77,7 +77,7 @@ func seenFrom(e observe.Evidence, server observe.Machine) observe.Evidence {
 // alertsOf returns the alerts of a server, and whether one of them would stop the heartbeat.
 func alertsOf(e observe.Evidence) (keys []string, hasError bool) {
 	e.Status = nil // the sender has only reports
-	s := judge.Survey(e)
+	s := surveyOf(e)
 	s.Reported[""] = s.Problems
 	for machine, problems := range s.Reported {
 		for _, p := range problems {
@@ -110,7 +110,7 @@ func TestAllServersConcludeTheSame(t *testing.T) {
 				continue
 			}
 			own := seenFrom(e, server)
-			line, _, _ := strings.Cut(status.Of(own).Conclusion(), "; unprotected: ")
+			line, _, _ := strings.Cut(status.Of(judge.Of(own)).Conclusion(), "; unprotected: ")
 			report := Diagnose(own)
 			alerts, hasError := alertsOf(own)
 			said := fmt.Sprint(line, alerts, report.Count(issue.Problem) > 0)
@@ -147,7 +147,7 @@ func TestAgentDoesNotSpeakForBackups(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	e.Machines.List = []observe.Machine{{Name: "agent", Report: observe.Report{Problems: []health.Problem{{Code: health.SnapshotOverdue}}}}}
-	if got := judge.All(e).Concerns(); got != "needs attention: 1 node with problems" {
+	if got := judge.Of(e).Verdicts.Concerns(); got != "needs attention: 1 node with problems" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -144,7 +144,7 @@ func TestServiceFailsOnlyIfNoPortCanWork(t *testing.T) {
 			a := addBroker(&e)
 			c.change(a)
 			a.removeSite()
-			list := judge.All(e)
+			list := judge.Of(e).Verdicts
 			var state issue.State
 			for _, v := range list.Of(issue.Service) {
 				state = v.State
@@ -152,7 +152,7 @@ func TestServiceFailsOnlyIfNoPortCanWork(t *testing.T) {
 			if state != c.state || (list.Concerns() != "") != (state == issue.Failing) {
 				t.Errorf("the Service is %q, want %q; the status says: %s", state, c.state, list.Conclusion())
 			}
-			checkSurveyed(t, judge.Survey(e).Problems, c.alerts...)
+			checkSurveyed(t, surveyOf(e).Problems, c.alerts...)
 		})
 	}
 }
@@ -190,7 +190,7 @@ func TestHeadlessServiceThatNoSiteNeedsIsNoFinding(t *testing.T) {
 	a.removeSite()
 	a.service().Spec.Type = corev1.ServiceTypeClusterIP
 	a.service().Spec.ClusterIP = corev1.ClusterIPNone
-	if found := sites.CheckClosedServices(e); len(found) > 0 {
+	if found := issue.Group(sites.CheckClosedServices(e)); len(found) > 0 {
 		t.Errorf("got %+v", found)
 	}
 }
@@ -216,16 +216,16 @@ func TestServiceThatSelectsNothingFails(t *testing.T) {
 	e.Cluster.Services = append(e.Cluster.Services, *headless)
 	a.service().Spec.Selector = map[string]string{"app": "brokr"}
 	e.Cluster.Websites[0].Backends[0].Endpoints = nil
-	checkSurveyed(t, judge.Survey(e).Problems, "site-down Ingress/shop/broker warning")
+	checkSurveyed(t, surveyOf(e).Problems, "site-down Ingress/shop/broker warning")
 
 	a.removeSite()
-	checkSurveyed(t, judge.Survey(e).Problems, "service-down Service/shop/broker warning")
+	checkSurveyed(t, surveyOf(e).Problems, "service-down Service/shop/broker warning")
 	if report := printed(t, Diagnose(e)); !strings.Contains(report, "its selector app=brokr matches no pod") {
 		t.Errorf("got:\n%s", report)
 	}
 
 	a.service().CreationTimestamp = ago(time.Second)
-	checkSurveyed(t, judge.Survey(e).Problems)
+	checkSurveyed(t, surveyOf(e).Problems)
 }
 
 func TestLoadBalancerFailsIfPoliciesAdmitNobodyFromOutside(t *testing.T) {
@@ -274,7 +274,7 @@ func TestLoadBalancerFailsIfPoliciesAdmitNobodyFromOutside(t *testing.T) {
 			if c.fails {
 				alerts = []string{"service-down Service/shop/broker warning"}
 			}
-			checkSurveyed(t, judge.Survey(e).Problems, alerts...)
+			checkSurveyed(t, surveyOf(e).Problems, alerts...)
 			if report := printed(t, Diagnose(e)); strings.Contains(report, "NetworkPolicy shop/closed does not admit") != c.fails {
 				t.Errorf("got:\n%s", report)
 			}
@@ -301,8 +301,8 @@ func TestAlertAboutServiceWaitsForAPodThatListens(t *testing.T) {
 		a := addBroker(&e)
 		c.change(a)
 		a.removeSite()
-		if got := judge.Survey(e).Unanswered; slices.Contains(got, "Service/shop/broker") != c.waits {
-			t.Errorf("%s: the alerts wait for %q", name, got)
+		if mayEnd := surveyOf(e).mayEnd(issue.ServiceDown, "Service/shop/broker"); mayEnd == c.waits {
+			t.Errorf("%s: the alert may end: %t", name, mayEnd)
 		}
 	}
 }
@@ -314,29 +314,22 @@ func TestClosedBackendOfSiteIsOneAlert(t *testing.T) {
 	for _, to := range a.endpoints() {
 		e.Traffic.Refused[to] = true
 	}
-	checkSurveyed(t, judge.Survey(e).Problems, "site-down Ingress/shop/broker error")
+	checkSurveyed(t, surveyOf(e).Problems, "site-down Ingress/shop/broker error")
 	if r := Diagnose(e); r.Summary() != "1 problem" || r.Concerns != "needs attention: 1 site failing" {
 		t.Errorf("got:\n%s", printed(t, r))
 	}
 }
 
-func TestSocketsAreReadAgainUnlessServicesWork(t *testing.T) {
+func TestAlertOfServiceOnSilentNodeDoesNotEnd(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	a := addBroker(&e)
-	if !sites.NeedsSockets(e) {
-		t.Error("a Service is blamed with old evidence")
-	}
 	a.listen(0, "0.0.0.0:1883")
-	if sites.NeedsSockets(e) {
-		t.Error("a Service that works causes requests in each pass")
-	}
-	a.pod(1).UID = "new"
-	if !sites.NeedsSockets(e) {
-		t.Error("the node of a new pod is not asked")
+	if !surveyOf(e).mayEnd(issue.ServiceDown, "Service/shop/broker") {
+		t.Error("the alert of a Service that works cannot end")
 	}
 	a.setSockets(0, observe.PodSockets{Unanswered: true})
-	if got := judge.Survey(e).Unanswered; !slices.Equal(got, []string{"Service/shop/broker"}) {
-		t.Errorf("the Services on a silent node are %q", got)
+	if surveyOf(e).mayEnd(issue.ServiceDown, "Service/shop/broker") {
+		t.Error("the alert can end although the node is silent")
 	}
 }

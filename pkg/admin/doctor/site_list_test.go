@@ -6,7 +6,6 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
@@ -14,7 +13,7 @@ import (
 
 func checkOnlySite(t *testing.T, e observe.Evidence, state issue.State, problems ...string) {
 	t.Helper()
-	if got := sites.Judge(e); len(got) != 1 || got[0].State != state || !slices.Equal(got[0].Problems, problems) {
+	if got := sitesOf(e); len(got) != 1 || got[0].State != state || !slices.Equal(got[0].Problems, problems) {
 		t.Errorf("got %+v, want one site that is %s with the problems %q", got, state, problems)
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -90,7 +89,7 @@ func TestPoliciesThatDenyTheGateway(t *testing.T) {
 		}
 		addSite(&e)
 		e.Cluster.Policies = append(e.Cluster.Policies, p)
-		if got := sites.Check(e); (len(got) > 0) != denies {
+		if got := issue.Group(sites.Check(e)); (len(got) > 0) != denies {
 			t.Errorf("%s: got %+v", spec, got)
 		}
 	}
@@ -116,7 +115,7 @@ func TestExpiryOfTLSSecrets(t *testing.T) {
 	}
 	e := healthy()
 	e.Cluster.TLSSecrets = []objects.SiteCertificate{secret("fine", 300, 15), secret("short", 4, 2), secret("soon", 80, 10), secret("over", 91, -1)}
-	checkSurveyed(t, judge.Survey(e).Problems, "site-certificate Secret/shop/over error", "site-certificate Secret/shop/soon warning")
+	checkSurveyed(t, surveyOf(e).Problems, "site-certificate Secret/shop/over error", "site-certificate Secret/shop/soon warning")
 	if got := Diagnose(e).Summary(); got != "1 problem, 1 warning" {
 		t.Errorf("the doctor finds %s", got)
 	}

@@ -11,7 +11,7 @@ func TestBucketIsNotGoodBeforeFirstUpload(t *testing.T) {
 	t.Parallel()
 	e := healthy()
 	e.Cluster.Snapshots, e.Status.Started, e.Config.S3.AuthFrom = nil, e.Now, "missing"
-	if found := backups.CheckSnapshots(e); len(found) != 1 || found[0].Level != issue.Unknown {
+	if found := issue.Group(backups.CheckSnapshots(e)); len(found) != 1 || found[0].Level != issue.Unknown {
 		t.Errorf("got %+v", found)
 	}
 }

@@ -17,7 +17,7 @@ import (
 )
 
 func checkStorage(e observe.Evidence) []issue.Issue {
-	return append(storage.Check(e), unused.CheckStrays(e)...)
+	return append(issue.Group(storage.Check(e)), unused.CheckStrays(e)...)
 }
 
 func TestDirectoriesAreComparedWithPersistentVolumes(t *testing.T) {
@@ -85,7 +85,7 @@ func TestMissingVolumeOffersAnotherDirectoryOfItsClaim(t *testing.T) {
 	dir := e.Storage[0].Dir + "/pvc-29a42781-352f-4c6e-8212-65c78cc502a3_" + ref.Namespace + "_" + ref.Name
 	e.Storage[0].Volumes = []volumedir.Volume{{Path: dir, State: volumedir.Present}, {Path: dir + "2", State: volumedir.Present}}
 	e.Volumes.List = []volumelist.Status{{Claim: ref.Namespace + "/" + ref.Name, Searched: true}}
-	got := fmt.Sprint(storage.Check(e))
+	got := fmt.Sprint(issue.Group(storage.Check(e)))
 	if !strings.Contains(got, dir+": ") || strings.Contains(got, dir+"2") || strings.Contains(got, "delete the claim") {
 		t.Errorf("got %s", got)
 	}
@@ -97,7 +97,7 @@ func TestDoctorOffersNoWritesToBareMountPoint(t *testing.T) {
 		e := healthy()
 		loseVolume(&e)
 		e.Storage[0].Mounted = mounted
-		got := fmt.Sprint(storage.Check(e))
+		got := fmt.Sprint(issue.Group(storage.Check(e)))
 		if strings.Contains(got, "mkdir") != mounted || strings.Contains(got, "touch") != mounted || !strings.Contains(got, "findmnt") {
 			t.Errorf("mounted is %t: %s", mounted, got)
 		}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -52,10 +51,10 @@ func TestSurveyNamesEachObject(t *testing.T) {
 		},
 		Upgrades: []apis.Upgrade{failed("replaced", 1), failed("newest", 2)},
 	}
-	checkSurveyed(t, judge.Survey(observe.Evidence{Server: true, Now: time.Now(), Cluster: c}).Problems,
+	checkSurveyed(t, surveyOf(observe.Evidence{Server: true, Now: time.Now(), Cluster: c}).Problems,
 		"node-lost lost error", "node-pressure full error", "site-certificate old.test warning", "site-down Ingress/shop/web error", "upgrade-failed newest warning")
 
-	partial := judge.Survey(observe.Evidence{Cluster: objects.Cluster{Errs: map[string]string{"routes": "timeout"}}})
+	partial := surveyOf(observe.Evidence{Cluster: objects.Cluster{Errs: map[string]string{"routes": "timeout"}}})
 	if partial.Covers(issue.SiteDown) || !partial.Covers(issue.NodeLost) {
 		t.Errorf("only routes cannot be listed, but these count as checked: %v", partial.Checked)
 	}

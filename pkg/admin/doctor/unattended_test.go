@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -21,7 +22,7 @@ func TestClusterWithDataGetsNotesAboutAlertsAndBackups(t *testing.T) {
 	e.Status.Components = []supervisor.Status{{Name: names.Alerts, Note: supervisor.DisabledNote}}
 	expect := func(when string, want ...string) {
 		t.Helper()
-		got := checkUnattended(e)
+		got := issue.Group(backups.CheckUnattended(e))
 		if !slices.EqualFunc(got, want, func(f issue.Issue, part string) bool {
 			return f.Level == issue.Note && strings.Contains(f.Line(), part)
 		}) {

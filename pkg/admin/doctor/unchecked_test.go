@@ -22,7 +22,7 @@ func TestFailedListsAreOneLineForEachCause(t *testing.T) {
 		"events": "forbidden",
 	}
 	var got []string
-	for _, f := range observe.CheckRequests(e) {
+	for _, f := range e.Gaps() {
 		got = append(got, f.Text)
 	}
 	if want := []string{"cannot list events: forbidden", "cannot list jobs, pods: no answer came in time"}; !slices.Equal(got, want) {
@@ -64,7 +64,7 @@ func TestDeadNodeHoldsNoAddress(t *testing.T) {
 	e := healthy()
 	e.Floating = []floating.Status{{Node: "main", Claimants: []string{"b", "main"}}}
 	e.Servers = []observe.Connection{{Node: "b", Err: "i/o timeout"}}
-	if got := network.CheckFloating(e); len(got) != 1 || got[0].Level != issue.Good {
+	if got := issue.Group(network.CheckFloating(e)); len(got) != 1 || got[0].Level != issue.Good {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -23,7 +23,7 @@ func TestFailedUpgradeIsReportedUntilAnotherReplacesIt(t *testing.T) {
 	}
 	e := healthy()
 	e.Cluster.Upgrades = []apis.Upgrade{failed, newer}
-	if found := nodes.CheckUpgradeRequests(e); len(found) > 0 {
+	if found := issue.Group(nodes.CheckUpgradeRequests(e)); len(found) > 0 {
 		t.Errorf("a replaced upgrade is reported: %+v", found)
 	}
 }

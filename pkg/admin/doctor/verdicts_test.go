@@ -185,7 +185,7 @@ func TestAlertsAboutApplications(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := healthy()
 			c.change(addApplication(&e, "web", 2))
-			checkSurveyed(t, judge.Survey(e).Problems, c.want...)
+			checkSurveyed(t, surveyOf(e).Problems, c.want...)
 		})
 	}
 }
@@ -226,8 +226,8 @@ func randomState(r *rand.Rand) observe.Evidence {
 	case 2:
 		e.Traffic.Silent = 1
 	case 3:
-		lists := slices.Concat(sites.Needs, workloads.Needs)
-		e.Cluster.Errs = map[string]string{lists[r.IntN(len(lists))]: "timeout"}
+		lists := slices.DeleteFunc(slices.Concat(sites.Needs, workloads.Needs), func(s observe.Source) bool { return s == "traffic" })
+		e.Cluster.Errs = map[string]string{string(lists[r.IntN(len(lists))]): "timeout"}
 	case 4:
 		e.Cluster.Pods[0].Status = waitingPod("", "CrashLoopBackOff", "").Status // of the gateway
 	}
@@ -239,7 +239,7 @@ type surfaces struct {
 	doctor Report
 	status issue.Applications
 	list   []sites.Site
-	alerts issue.Survey
+	alerts survey
 }
 
 // mentions reports whether a warning or problem of the doctor names something.
@@ -295,7 +295,7 @@ func TestNoTwoSurfacesDisagree(t *testing.T) {
 	seen := map[health.Code]bool{}
 	for seed := range uint64(1000) {
 		e := randomState(rand.New(rand.NewPCG(seed, 0)))
-		s := surfaces{doctor: Diagnose(e), status: *judge.All(e).Applications(), list: sites.Judge(e), alerts: judge.Survey(e)}
+		s := surfaces{doctor: Diagnose(e), status: *judge.Of(e).Applications, list: sitesOf(e), alerts: surveyOf(e)}
 		if list := s.disagreements(); len(list) > 0 {
 			var report strings.Builder
 			_ = s.doctor.Print(&report) // a builder returns no errors
@@ -320,7 +320,7 @@ func TestReplacedPodOfDeadNodeLeavesWorkloadReady(t *testing.T) {
 	e.Cluster.Pods = append(e.Cluster.Pods, *old)
 	e.Cluster.Nodes = append(e.Cluster.Nodes, readyNode("dead"))
 	e.Cluster.Nodes[1].Status.Conditions[0].Status = corev1.ConditionUnknown
-	if got := judge.All(e).Applications().Workloads; got.Total != 1 || len(got.NotReady) > 0 {
+	if got := judge.Of(e).Applications.Workloads; got.Total != 1 || len(got.NotReady) > 0 {
 		t.Errorf("got %+v", got)
 	}
 }

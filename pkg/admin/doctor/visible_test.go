@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/status"
 )
 
 func TestPartOfClusterIsNeverGood(t *testing.T) {
@@ -16,7 +16,7 @@ func TestPartOfClusterIsNeverGood(t *testing.T) {
 		t.Errorf("%s: %+v", r.Summary(), r)
 	}
 	v.Cluster.Nodes, v.Cluster.Errs = nil, map[string]string{"nodes": "forbidden", "jobs": "forbidden"}
-	if r := DiagnoseVisible(v); r.Count(issue.Problem) > 0 || judge.VisibleWorkloads(v) != nil {
-		t.Errorf("objects that cannot be listed count as missing: %+v, %+v", r, judge.VisibleWorkloads(v))
+	if r := DiagnoseVisible(v); r.Count(issue.Problem) > 0 || status.PartialOf(v).Workloads != nil {
+		t.Errorf("objects that cannot be listed count as missing: %+v, %+v", r, status.PartialOf(v).Workloads)
 	}
 }

@@ -32,7 +32,7 @@ func TestCertificatesOfWebsites(t *testing.T) {
 	}
 	e := healthy()
 	with("", "no such host (dns)", noon)(&e)
-	if list := sites.CheckWebsites(e); len(list) > 0 {
+	if list := issue.Group(sites.CheckWebsites(e)); len(list) > 0 {
 		t.Errorf("a removed host name is reported: %+v", list)
 	}
 }

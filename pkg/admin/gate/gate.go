@@ -57,7 +57,7 @@ func (g Gate) look(ctx context.Context, opts cluster.LookOptions) (look cluster.
 	if err != nil {
 		return look, err
 	}
-	verdicts := judge.Applications(e)
+	verdicts := judge.Of(e).Verdicts
 	look, visits := lookAt(e, verdicts)
 	if look.Missing != "" {
 		return look, nil
@@ -87,7 +87,7 @@ func (g Gate) look(ctx context.Context, opts cluster.LookOptions) (look cluster.
 
 // lookAt returns what the verdicts say, and the requests that complete it.
 func lookAt(e observe.Evidence, all []issue.Verdict) (look cluster.Look, visits []visit) {
-	if look.Missing = e.WhyLacks(slices.Concat(sites.Needs, workloads.Needs, []observe.Source{"nodes", "events", "traffic"})...); look.Missing != "" {
+	if look.Missing = e.WhyLacks(slices.Concat(sites.Needs, workloads.Needs, []observe.Source{"nodes", "events"})...); look.Missing != "" {
 		return look, nil
 	}
 	verdicts := map[string]issue.Verdict{}
@@ -119,16 +119,16 @@ func lookAt(e observe.Evidence, all []issue.Verdict) (look cluster.Look, visits 
 	}
 	parked := parkedServices(e)
 	isParked := func(b objects.Backend) bool { return parked[b.Namespace+"/"+b.Service] }
-	for _, s := range sites.Judge(e) {
-		id := s.Verdict().ID()
+	for _, v := range issue.Verdicts(all).Of(issue.Site) {
+		id := v.ID()
 		if _, counts := verdicts[id]; !counts || slices.ContainsFunc(websites[id].Backends, isParked) {
 			continue
 		}
 		seen := cluster.Seen{Application: apis.Application{ID: id}, Unsteady: usesAny(websites[id], unsteady)}
-		for _, outage := range issue.Problems(verdicts[id].Findings) {
+		for _, outage := range (issue.Verdicts{v}).Alerts() {
 			seen.Unsteady = true
 			if showsOutage(e, id, websites[id]) {
-				seen.Fault = outage.Cause
+				seen.Fault = outage.Summary
 			}
 		}
 		look.Applications = append(look.Applications, seen)
@@ -141,8 +141,7 @@ func lookAt(e observe.Evidence, all []issue.Verdict) (look cluster.Look, visits 
 func unsteadyPods(e observe.Evidence, all []issue.Verdict) map[string]bool {
 	steady := map[string]bool{}
 	for _, v := range all {
-		isUnstable := slices.ContainsFunc(v.Findings, func(f issue.Issue) bool { return f.Code == issue.WorkloadUnstable })
-		steady[v.ID()] = !v.Silenced && !isUnstable
+		steady[v.ID()] = !v.Silenced && !v.Has(issue.WorkloadUnstable)
 	}
 	pods := map[string]bool{}
 	for _, w := range workloads.Capacities(e) {

@@ -26,7 +26,7 @@ func TestGateIgnoresServiceThatRefusesConnections(t *testing.T) {
 		ObjectMeta: meta,
 		Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, Selector: meta.Labels, Ports: []corev1.ServicePort{{Port: 1883}}},
 	}}
-	verdicts := judge.Applications(e)
+	verdicts := judge.Of(e).Verdicts
 	if verdicts.Tally(issue.Service).Failing != 1 {
 		t.Fatalf("the Service does not fail: %+v", verdicts)
 	}

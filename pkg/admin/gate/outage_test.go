@@ -36,7 +36,7 @@ func TestVerdictFailsASiteOnlyWithEvidenceFromTheGateway(t *testing.T) {
 		e.Cluster.Websites = []objects.Website{{Report: report, Backends: []objects.Backend{backend}}}
 		c.change(&e)
 		failing := issue.Verdict{Category: issue.Site, Kind: report.Kind, Namespace: "shop", Name: "web", State: issue.Failing}
-		failing.Findings = []issue.Issue{issue.NewProblem(issue.SubjectServices, "is down", "a cause").WithCode(issue.SiteDown)}
+		failing.Issues = []issue.Issue{issue.NewProblem(issue.SubjectServices, "is down", "a cause").Alerting(issue.SiteDown)}
 		look, _ := lookAt(e, []issue.Verdict{failing})
 		if len(look.Applications) != 1 || !look.Applications[0].Unsteady || (look.Applications[0].Fault != "") != c.fails {
 			t.Errorf("%s: the gate sees %+v", name, look)

@@ -35,7 +35,7 @@ func TestGateConnectsToTCPPortsExceptThoseOfMySQL(t *testing.T) {
 	e := observe.Evidence{Now: metav1.Now().Time}
 	e.Cluster.Pods = []corev1.Pod{pod}
 	e.Cluster.Services = []corev1.Service{service}
-	ports := portsOf(e, judge.Applications(e))
+	ports := portsOf(e, judge.Of(e).Verdicts)
 	if len(ports) != 1 || !slices.Equal(ports[0].addresses, []string{"192.0.2.1:1883"}) {
 		t.Errorf("the gate connects to %+v", ports)
 	}
@@ -43,7 +43,7 @@ func TestGateConnectsToTCPPortsExceptThoseOfMySQL(t *testing.T) {
 	policy := networkingv1.NetworkPolicy{ObjectMeta: meta}
 	policy.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}
 	e.Cluster.Policies = []networkingv1.NetworkPolicy{policy}
-	if ports := portsOf(e, judge.Applications(e)); len(ports) > 0 {
+	if ports := portsOf(e, judge.Of(e).Verdicts); len(ports) > 0 {
 		t.Errorf("behind a NetworkPolicy, the gate connects to %+v", ports)
 	}
 }

@@ -1,10 +1,6 @@
 package issue
 
-import (
-	"slices"
-	"strings"
-	"time"
-)
+import "time"
 
 // Relation says what is known about a change and a failure. It is also the word with which both are joined.
 type Relation string
@@ -26,17 +22,3 @@ type Change struct {
 	// Fields are the paths of all changed fields of a pod template.
 	Fields []string `json:"fields,omitempty"`
 }
-
-// Objects returns what the finding is about, each as "Kind namespace/name". The most relevant comes first.
-func (f Issue) Objects() (names []string) {
-	names = slices.Concat([]string{f.Name}, f.Affected)
-	for _, fact := range f.facts {
-		if service, isService := strings.CutPrefix(string(fact), serviceFact); isService {
-			names = append(names, "Service "+service)
-		}
-	}
-	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
-}
-
-// serviceFact begins the facts of Refuses.
-const serviceFact = "service "

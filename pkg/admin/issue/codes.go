@@ -15,6 +15,7 @@ const (
 	EtcdMemberFailing   health.Code = "etcd-member-failing"
 	JobFailed           health.Code = "job-failed"
 	MachineProblem      health.Code = "machine-problem"
+	NoQuorum            health.Code = "no-quorum"
 	NodeLost            health.Code = "node-lost"
 	NodePressure        health.Code = "node-pressure"
 	RolloutStuck        health.Code = "rollout-stuck"

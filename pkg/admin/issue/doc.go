@@ -1,4 +1,5 @@
-// Package finding has the result of a check: what was observed, its cause, and what to do. Findings
-// name the facts that they show and that would explain them, so Nest can put effects under their
+// Package issue has the one type that checks return, and the verdicts that follow from a list of issues.
+//
+// Issues name the facts that they show and that would explain them, so Nest can put effects under their
 // causes without reading any text.
 package issue

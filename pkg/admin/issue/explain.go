@@ -18,9 +18,6 @@ type Suspect struct {
 	Hint string
 }
 
-// Refuses is the fact that a Service refuses connections.
-func Refuses(namespace, name string) Fact { return Fact(serviceFact + namespace + "/" + name) }
-
 // Explain gives each failure the faults of its suspects as its cause. What was its cause becomes a
 // detail. A warning or a note that explains a failure moves into it with its advice, and leaves the list.
 func Explain(findings []Issue) (list []Issue) {

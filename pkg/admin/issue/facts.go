@@ -52,8 +52,8 @@ func (f Issue) Follows(facts ...Fact) Issue {
 	return f
 }
 
-// About returns the finding as a consequence of a machine that is down.
-func (f Issue) About(machine string) Issue { return f.Follows(MachineDown(machine)) }
+// OnMachine returns the finding as a consequence of a machine that is down.
+func (f Issue) OnMachine(machine string) Issue { return f.Follows(MachineDown(machine)) }
 
 // Nest moves each finding that follows from another one into the effects of that one. Findings with
 // effects come first.
@@ -115,3 +115,6 @@ func rootCause(list []Issue, showing map[Fact][]int, of int) int {
 	}
 	return of
 }
+
+// Refuses is the fact that a Service refuses connections.
+func Refuses(namespace, name string) Fact { return Fact("service " + namespace + "/" + name) }

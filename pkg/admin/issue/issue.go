@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -19,7 +20,7 @@ const (
 	Unknown Level = "unknown" // it could not be checked
 )
 
-// Issue is the result of a check.
+// Issue is the result of a check. The doctor prints it unless it has no Text, because another issue tells its cause.
 type Issue struct {
 	Level   Level    `json:"level"`
 	Subject string   `json:"subject"` // such as "pods"
@@ -42,6 +43,12 @@ type Issue struct {
 	// Effects are the findings that follow from this one. The report does not list them separately.
 	Effects []Issue `json:"effects,omitempty"`
 
+	// About is the object of the issue, and Others are those of the rest of its group.
+	About     objects.Name   `json:"-"`
+	Others    []objects.Name `json:"-"`
+	Judgement `json:"-"`
+
+	group *group
 	// facts are what the finding shows.
 	facts []Fact
 	// Needs are the facts of which it would be an effect.
@@ -52,8 +59,6 @@ type Issue struct {
 	// empty for what was judged from outside.
 	Reporter  string `json:"-"`
 	Component string `json:"-"`
-	// Name is that of the object, as "Kind namespace/name", for the list of a group and for its changes.
-	Name string `json:"-"`
 	// Root is the same for the findings of all objects that fail for one cause. It is empty if the cause is unknown.
 	Root string `json:"-"`
 	// Command mends a finding of a preflight check without a decision, in a shell of root.
@@ -109,4 +114,17 @@ func (f Issue) WithCode(code health.Code) Issue {
 func (f Issue) WithCommand(command string) Issue {
 	f.Command = command
 	return f
+}
+
+// FromProblem returns the finding for a problem, which is the form in which components and other
+// machines report.
+func FromProblem(p health.Problem) Issue {
+	f := Issue{Level: Problem, Cause: p.Cause, Component: p.Component}
+	if p.Severity == health.Warning {
+		f.Level = Warning
+	}
+	if p.Remedy != "" {
+		f.Next = []string{p.Remedy}
+	}
+	return f.Of(p)
 }

@@ -5,8 +5,6 @@ import (
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
-
-	"github.com/kelp-project/kelp/pkg/health"
 )
 
 // Verdicts has the verdicts about everything in a cluster, the most general first. It is the same on each
@@ -27,7 +25,7 @@ func (l Verdicts) Conclusion() string {
 		return concerns + "; run kelp doctor"
 	}
 	starting := slices.DeleteFunc(slices.Clone(l), func(v Verdict) bool {
-		isApplication := v.Category == Workload && !v.System
+		isApplication := v.Category == Workload && !v.IsSystem()
 		isAwaited := v.Category == Machine || isApplication
 		return !isAwaited || v.State == Ready
 	})
@@ -103,32 +101,15 @@ func (v Verdict) noun() string {
 // Count returns a number with a noun in the singular or the plural.
 func Count(n int, noun string) string { return english.Plural(n, noun, "") }
 
-// Roots returns the value of Survey.Roots.
-func (l Verdicts) Roots() map[ProblemID]string {
-	roots := map[ProblemID]string{}
+// Alerts returns one issue for each alert. The webhook, the heartbeat and the metrics depend on them.
+func (l Verdicts) Alerts() []Issue {
+	var raised []Issue
 	for _, v := range l {
-		for _, f := range v.Findings {
-			if f.Root != "" {
-				roots[ProblemID{Code: f.Code, Object: f.Object}] = f.Root
+		for _, f := range v.Issues {
+			if f.Alert != "" && !v.Silenced {
+				raised = append(raised, f)
 			}
 		}
 	}
-	return roots
-}
-
-// Alerts returns the problems that the webhook and the heartbeat depend on: those that were judged from
-// outside, and by machine those that machines report about themselves.
-func (l Verdicts) Alerts() (judged []health.Problem, reported map[string][]health.Problem) {
-	reported = map[string][]health.Problem{}
-	for _, v := range l {
-		if v.Silenced {
-			continue
-		}
-		for _, f := range v.Findings {
-			reported[f.Reporter] = append(reported[f.Reporter], Problems([]Issue{f})...)
-		}
-	}
-	judged = reported[""]
-	delete(reported, "")
-	return judged, reported
+	return Merge(raised)
 }

@@ -40,32 +40,15 @@ func (t *Tally) add(v Verdict) {
 	}
 }
 
-// KindApplications is the kind of the verdict that has the findings about all that users run.
+// KindApplications is the kind of the verdict that counts the problems of all that users run.
 const KindApplications = "Applications"
 
 // Tally counts the verdicts of a category. Workloads of kelp's namespaces count only if they fail.
 func (l Verdicts) Tally(category Category) (t Tally) {
 	for _, v := range l.Of(category) {
-		if !v.System || len(v.Findings) > 0 {
+		if !v.IsSystem() || slices.ContainsFunc(v.Issues, func(f Issue) bool { return f.Alert != "" }) {
 			t.add(v)
 		}
 	}
 	return t
-}
-
-// Applications counts the verdicts about what users run. It returns nil if the list has none.
-func (l Verdicts) Applications() *Applications {
-	i := slices.IndexFunc(l, func(v Verdict) bool { return v.Kind == KindApplications })
-	if i < 0 {
-		return nil
-	}
-	if l[i].State == Unchecked {
-		return &Applications{Unknown: l[i].Findings[0].Text}
-	}
-	return &Applications{
-		Sites:     l.Tally(Site),
-		Workloads: l.Tally(Workload),
-		Claims:    l.Tally(Claim),
-		Problems:  len(l[i].Findings),
-	}
 }

@@ -1,9 +1,8 @@
 package judge
 
 import (
-	"slices"
-
 	"github.com/kelp-project/kelp/pkg/admin/checks/control"
+	"github.com/kelp-project/kelp/pkg/admin/explain/containers"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
@@ -15,10 +14,14 @@ var needsOfSubjects = map[string][]issue.Fact{
 	issue.SubjectDNS:         {issue.NoReadyNode},
 }
 
-// Nest moves each problem that follows from another one into the effects of that one. Problems with effects
+// Explain returns one issue for each cause, with the issues that follow from it as its effects. Problems with effects
 // come first.
-func Nest(e observe.Evidence, findings []issue.Issue) []issue.Issue {
-	list := linkShortages(e, control.WithoutFalseDiskSpeed(e, slices.Clone(findings)))
+func Explain(e observe.Evidence, issues []issue.Issue) []issue.Issue {
+	findings := issue.Group(issues)
+	if e.API.Available() && (e.Scope == observe.ForDoctor || e.Scope == observe.ForUser) {
+		findings = containers.Explain(e, findings)
+	}
+	list := linkShortages(e, control.WithoutFalseDiskSpeed(e, findings))
 	for i, f := range list {
 		if f.Level == issue.Problem {
 			list[i] = f.Follows(needsOfSubjects[f.Subject]...)

@@ -24,7 +24,7 @@ func linkShortages(e observe.Evidence, findings []issue.Issue) []issue.Issue {
 	hasVictims := map[issue.Fact]bool{}
 	for i, f := range findings {
 		list[i] = ofDisk(e, f)
-		isOnlyForecast := f.Code != "" && f.Level == issue.Warning // a machine's own warning about the same disk
+		isOnlyForecast := f.Code != "" && !f.InApplications && f.Level == issue.Warning // a machine's own warning about the same disk
 		for _, need := range list[i].Needs {
 			hasVictims[need] = hasVictims[need] || !isOnlyForecast
 		}
@@ -50,8 +50,8 @@ func linkShortages(e observe.Evidence, findings []issue.Issue) []issue.Issue {
 // ofDisk returns a finding about the space of a machine with what it shows and follows from.
 func ofDisk(e observe.Evidence, f issue.Issue) issue.Issue {
 	machines := []string{cmp.Or(f.Reporter, e.Config.Node.Name)}
-	if f.Reporter != "" && len(f.Affected) > 0 { // several machines report the same
-		machines = f.Affected
+	for _, other := range f.Others { // several machines report the same
+		machines = append(machines, other.Name)
 	}
 	for _, name := range machines {
 		lacks := issue.Lacks(name, issue.Space)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -19,19 +18,23 @@ func ClusterFindings(current func() config.Config) func() []health.Problem {
 	return Cached(30*time.Second, func() ([]health.Problem, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
 		defer cancel()
-		survey := judge.Survey(judge.Collect(ctx, observe.Evidence{Scope: observe.ForDaemon, Config: current()}, observe.Options{}))
-		last = updated(last, survey)
+		e := judge.Collect(ctx, observe.Evidence{Scope: observe.ForDaemon, Config: current()}, observe.Options{})
+		last = updated(last, judge.Of(e))
 		return last, nil
 	})
 }
 
-// updated returns the problems of a survey. Those that it could not check stay as they were.
-func updated(last []health.Problem, survey issue.Survey) []health.Problem {
-	kept := slices.DeleteFunc(slices.Clone(last), func(old health.Problem) bool {
-		foundAgain := slices.ContainsFunc(survey.Problems, func(p health.Problem) bool { return p.Code == old.Code && p.Object == old.Object })
-		return survey.Covers(old.Code) || foundAgain
-	})
-	return append(kept, survey.Problems...)
+// updated returns the alerts that no machine reports itself. Those that could not be checked stay as they were.
+func updated(last []health.Problem, judged judge.Result) []health.Problem {
+	list := slices.DeleteFunc(slices.Clone(last), func(old health.Problem) bool { return slices.Contains(judged.Checked, old.Code) })
+	var found []health.Problem
+	for _, f := range judged.Verdicts.Alerts() {
+		if f.Reporter == "" {
+			list = slices.DeleteFunc(list, func(old health.Problem) bool { return old.Code == f.Code && old.Object == f.Object })
+			found = append(found, f.Problem())
+		}
+	}
+	return append(list, found...)
 }
 
 func (c collector) findings(s sink) {

@@ -104,3 +104,12 @@ func (e Evidence) Indexed() Evidence {
 
 // OwnerOf returns the workload of a pod.
 func (e Evidence) OwnerOf(p *corev1.Pod) objects.Name { return e.Graph().OwnerOf(p) }
+
+// IsSilenced reports whether the owner of a workload, a site or their namespace wants no alerts about it.
+func (e Evidence) IsSilenced(name objects.Name) bool {
+	graph := e.Graph()
+	return slices.ContainsFunc([]objects.Name{name, {Kind: "Namespace", Name: name.Namespace}}, func(name objects.Name) bool {
+		n := graph.Node(name)
+		return n != nil && objects.Silenced(n)
+	})
+}

@@ -2,6 +2,7 @@ package observe
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
@@ -17,11 +18,6 @@ func sourceNamed(name Source) source {
 // Has reports whether the scope includes some sources.
 func (s Scope) Has(names ...Source) bool {
 	return !slices.ContainsFunc(names, func(name Source) bool { return sourceNamed(name).scopes&(1<<s) == 0 })
-}
-
-// NeedsAPI reports whether one of some sources is read only while the API server responds.
-func NeedsAPI(names ...Source) bool {
-	return slices.ContainsFunc(names, func(name Source) bool { return sourceNamed(name).stage != atOnce })
 }
 
 // Lacks reports whether one of some sources could not be read.
@@ -74,4 +70,18 @@ func (e Evidence) WhyLacks(names ...Source) string {
 		}
 	}
 	return ""
+}
+
+var (
+	requestURL = regexp.MustCompile(`^Get "[^"]*": `)
+	lateAnswer = regexp.MustCompile(`(?i)deadline|timeout|timed out|time allotted|context canceled`)
+)
+
+// RequestCause returns the error of a request without what differs between requests.
+func RequestCause(err string) string {
+	err = requestURL.ReplaceAllString(err, "")
+	if lateAnswer.MatchString(err) {
+		return "no answer came in time"
+	}
+	return err
 }

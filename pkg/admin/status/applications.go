@@ -54,7 +54,7 @@ func (c Cluster) byHostNames(sites issue.Tally) issue.Tally {
 	sites.NotReady = slices.Clone(sites.NotReady)
 	for _, v := range c.Verdicts.Of(issue.Site) {
 		if i := slices.Index(sites.NotReady, v.Namespace+"/"+v.Name); i >= 0 && v.State != issue.Ready {
-			sites.NotReady[i] = v.Title()
+			sites.NotReady[i] = v.Title
 		}
 	}
 	return sites
@@ -85,8 +85,8 @@ func (c Cluster) printSnapshots(t printable.Table, now time.Time) {
 		t.Row("", c.Snapshots.Incomplete)
 	}
 	for _, v := range c.Verdicts.Of(issue.Backup) {
-		if v.Kind == backups.KindSnapshots && v.State == issue.Failing {
-			t.Row("", v.Findings[len(v.Findings)-1].Cause)
+		if i := slices.IndexFunc(v.Issues, func(f issue.Issue) bool { return f.State == issue.Failing }); v.Kind == backups.KindSnapshots && i >= 0 {
+			t.Row("", v.Issues[i].Summary)
 		}
 	}
 	if line := c.History.line(now); line != "" {

@@ -40,13 +40,12 @@ func TestTallyCountsWhatIsNotReady(t *testing.T) {
 func TestStatusNamesHostsServicesAndPartsOfTheCluster(t *testing.T) {
 	t.Parallel()
 	list := issue.Verdicts{
-		{Category: issue.Site, Namespace: "git", Name: "web", State: issue.Failing, Hosts: []string{"git.example.com"}},
+		{Category: issue.Site, Namespace: "git", Name: "web", State: issue.Failing, Title: "git.example.com"},
 		{Category: issue.Service, Namespace: "home", Name: "broker", State: issue.Failing},
 		{Category: issue.Service, Namespace: "home", Name: "sandboxed", State: issue.Unchecked},
-		{Kind: issue.KindCheck, Name: "dns", Findings: []issue.Issue{{Level: issue.Warning, Cause: "the cluster DNS does not answer\nmore"}}},
-		{Kind: issue.KindApplications},
+		{Kind: issue.KindCheck, Name: "dns", Issues: []issue.Issue{{Judgement: issue.Judgement{Summary: "the cluster DNS does not answer"}}}},
 	}
-	c := Cluster{Verdicts: list, Applications: list.Applications()}
+	c := Cluster{Verdicts: list, Applications: &issue.Applications{Sites: list.Tally(issue.Site)}}
 	var out strings.Builder
 	if err := c.Print(&out, noon); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
 
+	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -20,7 +21,7 @@ import (
 
 // twoServers returns the evidence of the server a, in a cluster without problems.
 func twoServers() observe.Evidence {
-	e := observe.Evidence{Now: noon, Server: true, Status: &localapi.Status{Version: "v1.37.2+kelp1"}}
+	e := observe.Evidence{Now: noon, Server: true, Status: &localapi.Status{Version: "v1.37.2+kelp1", Ready: true}, API: observe.API{URL: "https://a"}}
 	e.Config.Node.Name = "a"
 	e.Cluster.Nodes = []corev1.Node{node("a", true, corev1.ConditionTrue), node("b", true, corev1.ConditionTrue)}
 	e.Machines.List = []observe.Machine{{Name: "a", Server: true}, {Name: "b", Server: true}}
@@ -30,7 +31,7 @@ func twoServers() observe.Evidence {
 func printed(t *testing.T, e observe.Evidence) string {
 	t.Helper()
 	var out strings.Builder
-	if err := Of(e).Print(&out, noon); err != nil {
+	if err := Of(judge.Of(e)).Print(&out, noon); err != nil {
 		t.Fatal(err)
 	}
 	return printable.Line(out.String())
@@ -53,7 +54,7 @@ func TestLastLineIsTrueOfTheCluster(t *testing.T) {
 		"needs attention: snapshots are overdue; run":             reports(health.SnapshotOverdue, "snapshot-schedule"),
 		"needs attention: 1 volume with standby problems; run":    reports(health.StandbyMissing, "shop/data"),
 		"could not check 1 node; run kelp doctor":                 func(e *observe.Evidence) { e.Machines.List[1].Err = "timeout" },
-		"could not check 1 node, the list of machines; run":       func(e *observe.Evidence) { e.Machines = observe.Machines{Err: "timeout"} },
+		"could not check 2 nodes, the list of machines; run":      func(e *observe.Evidence) { e.Machines = observe.Machines{Err: "timeout"} },
 		"could not check the applications; run kelp doctor":       func(e *observe.Evidence) { e.Cluster.Errs = map[string]string{"jobs": "timeout"} },
 		"could not check the backups of volumes; run kelp doctor": func(e *observe.Evidence) { e.Volumes.Err = "timeout" },
 		"this agent works; for the cluster":                       func(e *observe.Evidence) { e.Server = false },
@@ -64,7 +65,7 @@ func TestLastLineIsTrueOfTheCluster(t *testing.T) {
 	} {
 		e := twoServers()
 		change(&e)
-		if got := Of(e).Conclusion(); !strings.HasPrefix(got, want) {
+		if got := Of(judge.Of(e)).Conclusion(); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

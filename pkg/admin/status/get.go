@@ -49,7 +49,7 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 	if !server { // a server has asked its own process for these
 		e.Machines.List = []observe.Machine{{Name: cfg.Node.Name, Report: observe.Report{Problems: nodes.SurveyProcess(e)}}}
 	}
-	c := Of(e)
+	c := Of(judge.Assess(ctx, e))
 	c.addUsage(ctx, cfg)
 	c.Drill = drill
 	if drill != nil { // its data is a copy
@@ -68,13 +68,14 @@ func Get(ctx context.Context, cfg config.Config, machine localapi.Status) Cluste
 // GetNodes is like Get, but returns only the machines.
 func GetNodes(ctx context.Context, cfg config.Config) Cluster {
 	e := observe.Collect(ctx, observe.Evidence{Scope: observe.ForNodes, Config: cfg}, observe.Options{Timeout: timeout})
-	return machinesOf(e, nodes.Judge(e))
+	return machinesOf(e, judge.Of(e).Verdicts)
 }
 
 // Of returns the summary of the evidence and its verdicts.
-func Of(e observe.Evidence) Cluster {
-	c := machinesOf(e, judge.All(e))
-	c.Applications = c.Verdicts.Applications()
+func Of(judged judge.Result) Cluster {
+	e := judged.Evidence
+	c := machinesOf(e, judged.Verdicts)
+	c.Applications = judged.Applications
 	c.Certificate = nextExpiry(e.Certificates, e.Now)
 	c.Floating = e.Floating
 	c.Volumes.Unknown = e.Volumes.Err

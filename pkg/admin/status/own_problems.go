@@ -11,7 +11,7 @@ import (
 func (c Cluster) ownProblems(name string, listed []health.Problem) Node {
 	own := Node{Name: name}
 	for _, v := range c.Verdicts {
-		for _, f := range v.Findings {
+		for _, f := range v.Issues {
 			isSame := func(p health.Problem) bool { return p.Code == f.Code && p.Object == f.Object }
 			if f.Reporter == name && slices.ContainsFunc(listed, isSame) {
 				own.addFinding(f, observe.Report{})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -21,7 +22,7 @@ func TestScreenHasEachProblemOnce(t *testing.T) {
 	}
 	e.Machines.List[0].Report.Problems = []health.Problem{{Code: issue.CertificateExpiring, Object: "admin", Cause: "has expired"}}
 	e.Machines.List[1].Report.Problems = []health.Problem{full}
-	c := Of(e)
+	c := Of(judge.Of(e))
 	var out strings.Builder
 	if err := errors.Join(c.Print(&out, noon), PrintMachine(&out, *e.Status, false, noon)); err != nil {
 		t.Fatal(err)

@@ -25,7 +25,7 @@ func (c *Cluster) addFindings(machines observe.Machines) {
 		return // nothing claims that they are ready
 	}
 	for _, v := range c.Verdicts {
-		for _, f := range v.Findings {
+		for _, f := range v.Issues {
 			name := f.Reporter
 			isInTable := f.Code == issue.NodeLost || f.Subject == issue.SubjectDatastore
 			if v.Category == issue.Machine && !isInTable {
@@ -41,8 +41,11 @@ func (c *Cluster) addFindings(machines observe.Machines) {
 }
 
 func (n *Node) addFinding(f issue.Issue, r observe.Report) {
-	if f.Code == health.VolumeRecreated { // the application lacks its data until somebody acts
-		f.Cause = strings.Join(append([]string{f.Cause}, f.Next...), "; ")
+	if f.Alert != "" {
+		f.Cause = f.Summary
+	}
+	if f.Code == health.VolumeRecreated && f.Remedy != "" { // the application lacks its data until somebody acts
+		f.Cause += "; " + f.Remedy
 	}
 	text, _, _ := strings.Cut(f.Cause, "\n")
 	if f.Reporter != "" && f.Code != "" {
@@ -114,14 +117,13 @@ func (c Cluster) printProblems(t printable.Table) {
 	}
 	add(issue.Problem, func(n Node) []string { return n.Problems })
 	for _, v := range c.Verdicts {
-		if v.Kind == issue.KindCheck && len(v.Findings) > 0 && v.Findings[0].NeedsAttention() {
-			first, _, _ := strings.Cut(strings.TrimPrefix(v.Findings[0].Line(), ": "), "\n")
-			rows = append(rows, []string{string(v.Findings[0].Level), first})
+		if v.Kind == issue.KindCheck {
+			rows = append(rows, []string{string(issue.Warning), v.Issues[0].Summary})
 		}
 	}
 	for _, v := range c.Verdicts.Of(issue.Workload) { // kelp itself holds these, so it says why
-		if len(v.Findings) > 0 && strings.Contains(v.Findings[0].Cause, workloadverdicts.WaitsForWriter) {
-			rows = append(rows, []string{string(v.Findings[0].Level), v.Findings[0].Cause})
+		if len(v.Issues) > 0 && strings.Contains(v.Issues[0].Summary, workloadverdicts.WaitsForWriter) {
+			rows = append(rows, []string{string(issue.Warning), v.Issues[0].Summary})
 		}
 	}
 	add(issue.Warning, func(n Node) []string { return n.Warnings })

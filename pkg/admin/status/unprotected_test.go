@@ -67,10 +67,10 @@ func TestLastLineNamesWhatIsUnprotectedWithoutAnAlert(t *testing.T) {
 	} {
 		e := withDefaults(c.volume)
 		e.Machines.List[0].Report.RemoteBackupDir = "/nfs"
-		if got := Of(e).Conclusion(); got != c.want {
+		if got := Of(judge.Of(e)).Conclusion(); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
-		if alerts := judge.Survey(e).Problems; len(alerts) > 0 {
+		if alerts := judge.Of(e).Verdicts.Alerts(); len(alerts) > 0 {
 			t.Errorf("%s: got the alerts %v", name, alerts)
 		}
 	}
@@ -83,11 +83,11 @@ func TestLastLineStaysShortAndNamesAMissingSheet(t *testing.T) {
 		e.Volumes.List = append(e.Volumes.List, volumelist.Status{Claim: fmt.Sprint("n/", i)})
 	}
 	const want = "all is well; unprotected: n/0, n/1, n/2 and 197 more without a backup; shop/db without a copy on another machine"
-	if got := Of(e).Conclusion(); got != want {
+	if got := Of(judge.Of(e)).Conclusion(); got != want {
 		t.Errorf("got %q", got)
 	}
 	e.LacksSheet = true
-	if got := Of(e).Conclusion(); got != want+"; no recovery sheet" {
+	if got := Of(judge.Of(e)).Conclusion(); got != want+"; no recovery sheet" {
 		t.Errorf("without a sheet: got %q", got)
 	}
 }
@@ -108,7 +108,7 @@ func TestForgottenStaticVolumeNeedsAttentionOnceBackupsAreAskedFor(t *testing.T)
 	} {
 		e := withDefaults(volumelist.Status{Claim: "shop/db", Omitted: "it is a static volume", Includable: true})
 		c.change(&e.Config, &e.Volumes.List[0])
-		line, alerts := Of(e).Conclusion(), judge.Survey(e).Problems
+		line, alerts := Of(judge.Of(e)).Conclusion(), judge.Of(e).Verdicts.Alerts()
 		if strings.HasPrefix(line, "needs attention: 1 volume left out of backups") != c.alerts {
 			t.Errorf("%s: the last line is %q", name, line)
 		}
@@ -153,7 +153,7 @@ func TestStatusShowsTheHistoryOfServersThatTakeTurns(t *testing.T) {
 	if text := printed(t, e); !strings.Contains(text, "snapshots reach back 14d, backups of volumes reach back 5h to 13d") {
 		t.Errorf("got %s", text)
 	}
-	if got := Of(e).Conclusion(); got != "all is well" {
+	if got := Of(judge.Of(e)).Conclusion(); got != "all is well" {
 		t.Errorf("the newest snapshot is on another server: got %q", got)
 	}
 }

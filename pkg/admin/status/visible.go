@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
+	workloadchecks "github.com/kelp-project/kelp/pkg/admin/checks/workloads"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
@@ -20,9 +20,13 @@ type Partial struct {
 
 // PartialOf summarizes the objects that a user can read.
 func PartialOf(v observe.Visible) Partial {
-	p := Partial{Workloads: judge.VisibleWorkloads(v), Unchecked: v.Unchecked(), Cluster: Cluster{Problem: "this shows only the objects that your kubeconfig may list"}}
+	p := Partial{Unchecked: v.Unchecked(), Cluster: Cluster{Problem: "this shows only the objects that your kubeconfig may list"}}
 	p.Cluster.add(v.Cluster, nil)
-	p.Cluster.Verdicts = nodes.Judge(v.Evidence)
+	e := v.Indexed()
+	if !e.Lacks(workloadchecks.Needs...) {
+		p.Workloads = new(issue.Judge(workloadchecks.Check(e)).Tally(issue.Workload))
+	}
+	p.Cluster.Verdicts = issue.Judge(nodes.Check(e))
 	p.Cluster.addFindings(observe.Machines{})
 	return p
 }

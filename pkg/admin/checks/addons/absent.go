@@ -3,6 +3,7 @@ package addons
 import (
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 )
 
@@ -17,13 +18,13 @@ func CheckAbsent(e observe.Evidence) []issue.Issue {
 			found.Add(b.Key(), waitsFor(d, b.WithSettings(e.Config)))
 		}
 	}
-	return found.Findings()
+	return found.Issues()
 }
 
 func waitsFor(d references.Dependent, b references.Break) issue.Issue {
-	name := d.Kind + " " + d.GetNamespace() + "/" + d.GetName()
+	name := objects.NameOf(d.Kind, d).String()
 	f := issue.NewWarning(issue.SubjectCluster, name+" waits for an add-on", b.Fault, b.Advice...)
-	f.Name = name
+	f.About = objects.NameOf(d.Kind, d)
 	if d.IsUnserved {
 		f.Level = issue.Problem
 		f.Subject = issue.SubjectServices

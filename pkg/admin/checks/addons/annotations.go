@@ -8,6 +8,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/internal/annotations"
 )
 
@@ -28,7 +29,7 @@ func CheckAnnotations(e observe.Evidence) []issue.Issue {
 	addIgnored(&found, "IngressClass", c.IngressClasses)
 	addIgnored(&found, "PersistentVolumeClaim", c.Claims)
 	addIgnored(&found, "PersistentVolume", c.Volumes)
-	return found.Findings()
+	return found.Issues()
 }
 
 // object is a pointer to an object of the API.
@@ -41,9 +42,9 @@ func addIgnored[T any, P object[T]](found *issue.Groups, kind string, list []T) 
 	for i := range list {
 		o := P(&list[i])
 		for _, cause := range annotations.Ignored(kind, o) {
-			name := kind + " " + strings.TrimPrefix(o.GetNamespace()+"/"+o.GetName(), "/")
-			f := issue.NewWarning(issue.SubjectCluster, "kelp ignores a part of "+name, cause, suggest.Describe(strings.ToLower(kind), o))
-			f.Name = name
+			name := objects.NameOf(kind, o)
+			f := issue.NewWarning(issue.SubjectCluster, "kelp ignores a part of "+name.String(), cause, suggest.Describe(strings.ToLower(kind), o))
+			f.About = name
 			found.Add(cause, f)
 		}
 	}

@@ -50,10 +50,10 @@ func Check(e observe.Evidence) []issue.Issue {
 			f.Level = issue.Note
 			f.Text = "webhook " + w.Name + " does not work, so the API server accepts writes without it"
 		}
-		f.Name = w.Name
+		f.About.Name = w.Name
 		unreachable.Add(fault, f)
 	}
-	list = append(list, unreachable.Findings()...)
+	list = append(list, unreachable.Issues()...)
 	for _, o := range e.Cluster.APIServices {
 		list = append(list, checkAggregated(e, o)...)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -69,8 +70,8 @@ func checkOverdue(e observe.Evidence) []issue.Issue {
 		f.Text = fmt.Sprintf("the newest valid snapshot is %s old", duration.HumanDuration(e.Now.Sub(last)))
 	}
 	if uptime > jitter+catchUp { // a cluster that was switched off needs no alert
-		f.Code = health.SnapshotOverdue
 		f.Object = names.SnapshotSchedule
+		f = f.Raise(health.SnapshotOverdue, health.Warning, f.Cause, strings.Join(f.Next, "; "))
 	}
 	return []issue.Issue{f}
 }
@@ -93,9 +94,7 @@ func CheckStandbys(e observe.Evidence) (list []issue.Issue) {
 		f := issue.NewUnknown(issue.SubjectVolumes, "the standby copy of "+s.Claim+" was not checked")
 		f.Cause = "the leader has not checked the standby copy for " + duration.HumanDuration(e.Now.Sub(judged))
 		f.Next = []string{"on the leader: " + suggest.ComponentStatus(names.VolumeOperations)}
-		f.Code = issue.CheckFailed
-		f.Object = s.Claim
-		list = append(list, f)
+		list = append(list, ofClaim(f, s.Claim).Raise(issue.CheckFailed, health.Warning, f.Cause, f.Next[0]).Makes(issue.Unchecked, ""))
 	}
 	return list
 }

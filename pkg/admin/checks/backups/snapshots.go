@@ -22,10 +22,22 @@ const saveSnapshot = "kelp snapshot save"
 
 // CheckSnapshots reports missing, old and unusable snapshots.
 func CheckSnapshots(e observe.Evidence) []issue.Issue {
-	if !e.Server || e.Lacks("snapshots") {
+	if !e.Server {
 		return nil
 	}
-	list := slices.Concat(ownProblems(e), checkObjects(e))
+	listed := issue.Has(issue.Backup, snapshots, issue.Ready)
+	listed.Brief = "the snapshots"
+	if e.Lacks("snapshots") {
+		return []issue.Issue{listed}
+	}
+	return append(checkSnapshots(e), listed)
+}
+
+func checkSnapshots(e observe.Evidence) []issue.Issue {
+	list := ownProblems(e)
+	for _, f := range checkObjects(e) {
+		list = append(list, ofSnapshots(f))
+	}
 	dirFails := func(p health.Problem) bool { return p.Object == e.Config.SnapshotDir() && p.Severity == health.Error }
 	if len(list) > 0 || anyServerReports(e, func(p health.Problem) bool { return isOfSnapshots(p.Code) || dirFails(p) }) {
 		return list
@@ -115,6 +127,7 @@ func ownProblems(e observe.Evidence) (list []issue.Issue) {
 		}
 		f := issue.FromProblem(p).Follows(issue.DirectoryHangs(e.Config.SnapshotDir()))
 		f.Subject = issue.SubjectSnapshots
+		f.About = snapshots
 		f.Text = snapshotProblems[p.Code]
 		switch p.Code {
 		case health.SnapshotFailed:
@@ -151,7 +164,8 @@ func CheckPlace(e observe.Evidence) (list []issue.Issue) {
 		}
 		slices.Sort(servers[risk])
 		text := "the backups on " + issue.FirstNames(servers[risk]) + " are " + risk.Describe()
-		list = append(list, issue.Issue{Level: level, Subject: issue.SubjectSnapshots, Text: text, Next: []string{"set snapshots.dir to a directory on another disk, or configure a bucket"}})
+		next := []string{"set snapshots.dir to a directory on another disk, or configure a bucket"}
+		list = append(list, ofSnapshots(issue.Issue{Level: level, Subject: issue.SubjectSnapshots, Text: text, Next: next}))
 	}
 	add(store.InMemory, issue.Warning)
 	if len(withDir) == 0 && TakesTurns(e) {
@@ -165,6 +179,7 @@ func CheckPlace(e observe.Evidence) (list []issue.Issue) {
 	slices.Sort(withoutDir)
 	text := "the backups on " + issue.FirstNames(withoutDir) + " are " + store.SameDisk.Describe() +
 		", unlike the backups on " + issue.FirstNames(withDir)
-	return append(list, issue.NewWarning(issue.SubjectSnapshots, text, "each server has its own setting snapshots.dir, and the leader saves the backups",
-		"mount the directory for backups on each server, and run: kelp snapshot setup DIRECTORY"))
+	f := issue.NewWarning(issue.SubjectSnapshots, text, "each server has its own setting snapshots.dir, and the leader saves the backups",
+		"mount the directory for backups on each server, and run: kelp snapshot setup DIRECTORY")
+	return append(list, ofSnapshots(f))
 }

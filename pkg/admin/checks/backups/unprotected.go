@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
@@ -129,6 +130,7 @@ func checkOmitted(e observe.Evidence, s volumelist.Status) []issue.Issue {
 	isExpected := isScheduled || e.Config.Explicit().Volumes
 	if !isExpected || !s.Includable {
 		f.Level = issue.Note
+		return []issue.Issue{f}
 	}
-	return []issue.Issue{f}
+	return []issue.Issue{ofClaim(f, s.Claim).Alerting(health.VolumeBackupFailed).Makes(issue.Degraded, "left out of backups")}
 }

@@ -1,12 +1,13 @@
 package backups
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
@@ -20,83 +21,65 @@ var ofClaims = []health.Code{
 	health.StandbyImages, health.VolumeRecreated,
 }
 
-// IsAbout reports whether a finding that a server has reported is about backups, and not about that server.
-func IsAbout(f issue.Issue) bool {
-	isOfClaim := slices.Contains(ofClaims, f.Code) && strings.Contains(f.Object, "/")
-	return isOfSnapshots(f.Code) || isOfClaim
-}
-
-// Judge returns a verdict about the snapshots, and one about the backups of each claim. Reported are the
-// findings of servers for which IsAbout holds.
-func Judge(e observe.Evidence, reported []issue.Issue) (list issue.Verdicts) {
-	snapshots := issue.Verdict{Category: issue.Backup, Kind: KindSnapshots, Name: "snapshots", Summary: "snapshots have problems", Findings: CheckPlace(e)}
-	byClaim := map[string][]issue.Issue{}
-	for _, f := range slices.Concat(reported, CheckStandbys(e)) {
-		if isOfSnapshots(f.Code) {
-			snapshots.Findings = append(snapshots.Findings, f)
-		} else {
-			byClaim[f.Object] = append(byClaim[f.Object], f)
-		}
-	}
-	list = append(list, judgeSnapshots(e, snapshots))
-	for _, s := range e.Volumes.List {
-		list = append(list, judgeClaim(s, byClaim[s.Claim], checkOmitted(e, s)))
-		delete(byClaim, s.Claim)
-	}
-	for _, claim := range slices.Sorted(maps.Keys(byClaim)) { // backups outlast their claims
-		list = append(list, judgeClaim(volumelist.Status{Claim: claim}, byClaim[claim], nil))
-	}
-	return list
-}
-
-func judgeSnapshots(e observe.Evidence, v issue.Verdict) issue.Verdict {
-	if e.Lacks("snapshots") {
-		v.Findings = append(v.Findings, issue.NewUnknown(issue.SubjectSnapshots, "cannot list snapshots: "+e.Cluster.Errs["snapshots"]))
-	} else {
-		v.Findings = append(v.Findings, checkObjects(e)...)
-	}
-	v.State = issue.StateOf(v.Findings)
+// Adopt returns what a server has reported as an issue of the snapshots or of the backups of a claim, if it is about these.
+func Adopt(f issue.Issue) issue.Issue {
 	switch {
-	case v.State == issue.Unchecked:
-		v.Summary = "the snapshots"
-	case hasCode(v.Findings, health.SnapshotOverdue):
-		v.State = issue.Failing
-		v.Summary = "snapshots are overdue"
-	case hasCode(v.Findings, health.SnapshotFailed):
-		v.State = issue.Failing
-		v.Summary = "snapshots fail"
+	case isOfSnapshots(f.Code):
+		return ofSnapshots(f)
+	case !slices.Contains(ofClaims, f.Code) || !strings.Contains(f.Object, "/"):
+		return f
+	case f.Code == health.VolumeRecreated:
+		return ofClaim(f, f.Object).Makes(issue.Degraded, "with former data to decide on")
+	case f.Code == health.StandbyMissing, f.Code == health.StandbyLagging, f.Code == health.StandbyImages:
+		return ofClaim(f, f.Object).Makes(issue.Degraded, "with standby problems")
 	}
-	return v
+	return ofClaim(f, f.Object).Makes(issue.Degraded, "with backup problems")
 }
 
-func judgeClaim(s volumelist.Status, reported, omitted []issue.Issue) issue.Verdict {
-	v := issue.Verdict{Category: issue.Backup, Kind: "PersistentVolumeClaim", Findings: reported, Summary: "with backup problems"}
-	v.Namespace, v.Name, _ = strings.Cut(s.Claim, "/")
-	if s.Unprotected != "" && !hasCode(reported, health.VolumeBackupFailed, health.VolumeBackupDamaged) { // the leader is late, or hangs
-		f := issue.NewWarning(issue.SubjectVolumes, "the volume of "+s.Claim+" has no recent backup", s.Unprotected, "kelp doctor")
-		v.Findings = append(v.Findings, issue.Merge(health.VolumeBackupFailed, s.Claim, f)...)
-	}
-	forgotten := issue.Merge(health.VolumeBackupFailed, s.Claim, omitted...)
-	v.Findings = append(v.Findings, forgotten...)
-	v.State = issue.StateOf(v.Findings)
+var snapshots = objects.Name{Kind: KindSnapshots, Name: "snapshots"}
+
+// ofSnapshots returns an issue with the state that it gives the snapshots.
+func ofSnapshots(f issue.Issue) issue.Issue {
+	f = f.On(issue.Backup, snapshots)
 	switch {
-	case len(forgotten) > 0:
-		v.Summary = "left out of backups"
+	case f.Code == health.SnapshotOverdue:
+		return f.Makes(issue.Failing, "snapshots are overdue")
+	case f.Code == health.SnapshotFailed:
+		return f.Makes(issue.Failing, "snapshots fail")
+	case f.NeedsAttention():
+		return f.Makes(issue.Degraded, "snapshots have problems")
+	}
+	return f
+}
+
+// ofClaim returns an issue about the backups of a claim, which is given as namespace/name.
+func ofClaim(f issue.Issue, claim string) issue.Issue {
+	namespace, name, _ := strings.Cut(claim, "/")
+	f.Object = claim
+	return f.On(issue.Backup, objects.Name{Kind: references.Claim, Namespace: namespace, Name: name})
+}
+
+// judgeClaim gives the backups of a claim their state. checkVolume says the same to the doctor.
+func judgeClaim(e observe.Evidence, s volumelist.Status) []issue.Issue {
+	list := []issue.Issue{ofClaim(issue.Issue{}, s.Claim).Makes(issue.Ready, "")}
+	name := "the volume of " + s.Claim
+	switch {
 	case s.Lost && s.Operation == "":
-		v.Findings = append(v.Findings, issue.Merge(issue.VolumeLost, s.Claim, checkLostVolume("the volume of "+s.Claim, s))...)
-		v.State = issue.Failing
-		v.Summary = "on a node that has left"
-	case s.Unprotected != "":
-		v.State = issue.Failing
-		v.Summary = "without a recent backup"
-	case hasCode(v.Findings, health.VolumeRecreated):
-		v.Summary = "with former data to decide on"
-	case hasCode(v.Findings, health.StandbyMissing, health.StandbyLagging, health.StandbyImages):
-		v.Summary = "with standby problems"
+		list = append(list, ofClaim(checkLostVolume(name, s), s.Claim).Alerting(issue.VolumeLost).Makes(issue.Failing, "on a node that has left").Unprinted())
+	case s.Lost:
+		list = append(list, issue.Undecided(issue.VolumeLost, s.Claim))
 	}
-	return v
-}
-
-func hasCode(list []issue.Issue, codes ...health.Code) bool {
-	return slices.ContainsFunc(list, func(f issue.Issue) bool { return slices.Contains(codes, f.Code) })
+	if s.Unprotected == "" {
+		return list
+	}
+	f := ofClaim(issue.NewWarning(issue.SubjectVolumes, name+" has no recent backup", s.Unprotected, "kelp doctor"), s.Claim)
+	f = f.Alerting(health.VolumeBackupFailed).Makes(issue.Failing, "without a recent backup").Unprinted()
+	isReported := anyServerReports(e, func(p health.Problem) bool {
+		return p.Object == s.Claim && (p.Code == health.VolumeBackupFailed || p.Code == health.VolumeBackupDamaged)
+	})
+	if isReported { // otherwise the leader is late, or hangs
+		f.Alert = ""
+		f.Summary = ""
+	}
+	return append(list, f)
 }

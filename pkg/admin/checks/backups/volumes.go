@@ -14,12 +14,10 @@ import (
 
 // CheckVolumeBackups reports volumes that are lost, have no recent backup, or have outgrown their claim.
 func CheckVolumeBackups(e observe.Evidence) (list []issue.Issue) {
-	if e.Volumes.Err != "" {
-		return []issue.Issue{issue.NewUnknown(issue.SubjectVolumes, "the sizes and backups of volumes were not checked: "+e.Volumes.Err)}
-	}
 	for _, s := range e.Volumes.List {
 		list = append(list, checkOmitted(e, s)...)
 		list = append(list, checkVolume(s)...)
+		list = append(list, judgeClaim(e, s)...)
 	}
 	for _, c := range e.Volumes.Unused {
 		if c.Kind == copies.Trash { // Check reports directories
@@ -36,7 +34,7 @@ func checkVolume(s volumelist.Status) (list []issue.Issue) {
 	case s.Operation != "":
 		list = append(list, issue.NewWarning(issue.SubjectVolumes, name+" is being restored or moved", s.Operation, "to cancel that: "+suggest.Command("kelp", "volume", "cancel", s.Claim)))
 	case s.Lost:
-		list = append(list, checkLostVolume(name, s))
+		list = append(list, ofClaim(checkLostVolume(name, s), s.Claim))
 	case static && s.Missing != "":
 		list = append(list, issue.NewWarning(issue.SubjectVolumes, name+" cannot be backed up on node "+s.Node, s.Missing,
 			"mount its disk; or, if its data is lost: "+suggest.Command("kelp", "volume", "restore", s.Claim)))
@@ -47,6 +45,7 @@ func checkVolume(s volumelist.Status) (list []issue.Issue) {
 	}
 	if h := s.Hidden; h != nil {
 		list = append(list, issue.NewProblem(issue.SubjectVolumes, "data of PersistentVolumeClaim "+s.Claim+" does not reach its volume", h.Cause(), h.Remedy()))
+		list[len(list)-1].About.Name = s.Node // which reports it
 	}
 	if s.FreezeFailed() {
 		list = append(list, issue.NewWarning(issue.SubjectVolumes, "the last backup of "+name+" is not consistent", s.Last.NotConsistent,

@@ -45,7 +45,8 @@ func checkMembers(e observe.Evidence) []issue.Issue {
 			unreachable++
 		}
 		name := cmp.Or(m.Name, "(joining)")
-		list = append(list, issue.NewProblem(issue.SubjectDatastore, fmt.Sprintf("etcd member %s: %s", name, m.Problem), memberCause(e, m), suggest.On(name, "kelp doctor")).About(name))
+		list = append(list, issue.NewProblem(issue.SubjectDatastore, fmt.Sprintf("etcd member %s: %s", name, m.Problem), memberCause(e, m), suggest.On(name, "kelp doctor")).OnMachine(name))
+		list[len(list)-1].About.Name = name
 	}
 	quorum := total/2 + 1
 	switch left := total - unreachable; {

@@ -51,7 +51,11 @@ func CheckDNS(e observe.Evidence) []issue.Issue {
 	}
 	cause, next := dnsCause(e, d)
 	if cause != "" {
-		return []issue.Issue{issue.NewProblem(issue.SubjectDNS, text, cause, next...).Follows(issue.PathBlocked)}
+		f := issue.NewProblem(issue.SubjectDNS, text, cause, next...).Follows(issue.PathBlocked)
+		if d != nil && d.Status.AvailableReplicas == 0 {
+			f.About = objects.NameOf("Deployment", d)
+		}
+		return []issue.Issue{f}
 	}
 	cause = "CoreDNS is ready, but its responses do not arrive: " + e.DNS.Err
 	f := issue.NewProblem(issue.SubjectDNS, text, cause, dnsLogs(d), suggest.ComponentStatus(names.KubeProxy), suggest.ComponentStatus(names.Network))

@@ -21,10 +21,14 @@ func CheckFloating(e observe.Evidence) []issue.Issue {
 	if e.Status == nil && !e.IsOfServerProcess() { // the observations are those of a kelp that has stopped
 		return nil
 	}
-	var list []issue.Issue
+	var list, states []issue.Issue
 	held := 0
 	down := observe.DownMachines(e)
 	for _, a := range e.Floating {
+		if e.Server && e.API.Fault() == "" {
+			states = append(states, judgeAddress(e, a))
+		}
+		known := len(list)
 		a.Claimants = slices.DeleteFunc(slices.Clone(a.Claimants), down.Has) // a dead machine cannot take back its claim
 		name := fmt.Sprintf("floating address %s (%s)", a.Address, a.Purpose())
 		switch {
@@ -47,11 +51,14 @@ func CheckFloating(e observe.Evidence) []issue.Issue {
 			list = append(list, issue.NewProblem(issue.SubjectNetwork, "no machine has "+name,
 				"no ready node is in its subnet or, with externalTrafficPolicy Local, none of them has a ready pod of the Service", "kelp kubectl get pods -A -o wide"))
 		}
+		if len(list) > known && list[known].Code == "" {
+			list[known].About = nameOfAddress(a)
+		}
 	}
 	if len(list) == 0 && held > 0 {
 		list = append(list, issue.NewGood(issue.SubjectNetwork, "machines of the cluster have all %d floating addresses", held))
 	}
-	return list
+	return append(list, states...)
 }
 
 // CheckOtherLoadBalancers reports load balancers that write to the same Services as servicelb.

@@ -29,7 +29,7 @@ func Check(e observe.Evidence) []issue.Issue {
 		case !c.PodNetwork && tunnel:
 			list = append(list, issue.NewWarning(issue.SubjectNetwork, fmt.Sprintf("node %s is unreachable at %s; the API server reaches it through its tunnel", c.Node, c.Address), c.Err, "nothing to do if the node is behind a firewall on purpose"))
 		case !c.PodNetwork:
-			list = append(list, issue.NewProblem(issue.SubjectNetwork, fmt.Sprintf("node %s is unreachable at %s", c.Node, c.Address), c.Err, suggest.Command("ping", observe.HostOf(c.Address), "-c", "3"), "if the machine runs, allow 10250/tcp between nodes in the firewalls").About(c.Node))
+			list = append(list, issue.NewProblem(issue.SubjectNetwork, fmt.Sprintf("node %s is unreachable at %s", c.Node, c.Address), c.Err, suggest.Command("ping", observe.HostOf(c.Address), "-c", "3"), "if the machine runs, allow 10250/tcp between nodes in the firewalls").OnMachine(c.Node))
 		case direct[c.Node] || tunnel:
 			cause := "connections between pods on different nodes fail: " + c.Err
 			if strings.Contains(c.Err, "timeout") || strings.Contains(c.Err, "deadline") {

@@ -43,5 +43,5 @@ func CheckHiddenListeners(e observe.Evidence) []issue.Issue {
 			found.Add(text, issue.NewWarning(issue.SubjectNetwork, text, cause, "give the process or the Service another port", suggest.Describe("service", l.Service)))
 		}
 	}
-	return found.Findings()
+	return found.Issues()
 }

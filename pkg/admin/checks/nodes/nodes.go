@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -33,6 +34,9 @@ func Check(e observe.Evidence) []issue.Issue {
 	for i := range nodes {
 		if rejected != "" && !nodefacts.Ready(&nodes[i]) && sendsHeartbeats(e, &nodes[i]) {
 			silent = append(silent, nodes[i].Name)
+			for _, f := range checkNode(e, &nodes[i]) {
+				list = append(list, f.Unprinted())
+			}
 			continue
 		}
 		found := checkNode(e, &nodes[i])
@@ -97,16 +101,25 @@ func checkNode(e observe.Evidence, n *corev1.Node) []issue.Issue {
 	}
 	var list []issue.Issue
 	c := nodefacts.Readiness(n)
+	// The doctor knows more about its own machine and its connections, but an alert is the same from each server.
+	anywhere := observe.Evidence{Now: e.Now, Config: e.Config, Cluster: objects.Cluster{Nodes: e.Cluster.Nodes}}
+	anywhere.Config.Node.Name = ""
+	lost := func(f, general issue.Issue) issue.Issue {
+		general = general.Alerting(issue.NodeLost)
+		return ofMachine(f, n.Name).Raise(issue.NodeLost, general.Alert, general.Summary, general.Remedy).Makes(issue.Failing, notReady)
+	}
 	switch {
 	case c == nil:
-		list = append(list, issue.NewProblem(issue.SubjectNodes, fmt.Sprintf("node %s is not ready", n.Name), "its kubelet has not reported a status yet", suggest.On(n.Name, "kelp doctor")))
+		f := issue.NewProblem(issue.SubjectNodes, "node "+n.Name+" is not ready", "its kubelet has not reported a status yet", suggest.On(n.Name, "kelp doctor"))
+		list = append(list, lost(f, f))
 	case c.Status == corev1.ConditionUnknown:
-		list = append(list, ofNode(e, n, checkUnreachable(e, n, c)).Shows(issue.MachineDown(n.Name)))
+		list = append(list, lost(ofNode(e, n, checkUnreachable(e, n, c)), checkUnreachable(anywhere, n, c)).Shows(issue.MachineDown(n.Name)))
 	case e.Failover.Silent[n.Name]:
 		const cause = "the machine is down, or the network is interrupted; Kubernetes has not noticed it yet"
-		return []issue.Issue{issue.NewProblem(issue.SubjectNodes, "node "+n.Name+" responds to no server", cause, suggest.On(n.Name, "kelp doctor")).Shows(issue.MachineDown(n.Name), issue.NodeDown(n.Name))}
+		f := issue.NewProblem(issue.SubjectNodes, "node "+n.Name+" responds to no server", cause, suggest.On(n.Name, "kelp doctor"))
+		return []issue.Issue{lost(f, f).Shows(issue.MachineDown(n.Name), issue.NodeDown(n.Name))}
 	case c.Status == corev1.ConditionFalse:
-		list = append(list, ofNode(e, n, checkNotReady(e, n, c)))
+		list = append(list, lost(ofNode(e, n, checkNotReady(e, n, c)), checkNotReady(anywhere, n, c)))
 	}
 	for _, p := range pressures {
 		c := nodefacts.Condition(n, p.condition)
@@ -116,17 +129,17 @@ func checkNode(e observe.Evidence, n *corev1.Node) []issue.Issue {
 			if p.condition == corev1.NodeDiskPressure {
 				f.Next = append(f.Next, suggest.Deleting("to delete all images that no container uses, also those that are in no registry", suggest.On(n.Name, "kelp crictl rmi --prune")))
 			}
+			if nodefacts.Ready(n) {
+				f = ofMachine(f, n.Name).Alerting(issue.NodePressure).Makes(issue.Degraded, withProblems)
+			} else {
+				f = lost(f, f)
+			}
 			lacks := issue.Lacks(n.Name, p.resource) // another finding that shows it says more
 			list = append(list, f.Shows(lacks).Follows(lacks))
 		}
 	}
 	if n.Spec.Unschedulable && !machines.IsScaledDown(n) {
 		list = append(list, issue.NewWarning(issue.SubjectNodes, fmt.Sprintf("node %s is cordoned: it accepts no new pods", n.Name), "", "kelp kubectl uncordon "+n.Name))
-	}
-	seemsReady := c == nil || c.Status == corev1.ConditionTrue
-	if err := e.Cluster.Tunnels[n.Name]; err != "" && seemsReady {
-		list = append(list, issue.NewProblem(issue.SubjectNodes, fmt.Sprintf("the API server cannot reach the kubelet of node %s: kubectl logs, exec and top fail", n.Name), err,
-			suggest.On(n.Name, suggest.ComponentStatus(names.Tunnel)), suggest.ComponentLog(e, names.EgressSelector)).WithCode(issue.ClusterProblem))
 	}
 	return append(list, checkVersion(e, n)...)
 }

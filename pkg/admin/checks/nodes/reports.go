@@ -1,11 +1,11 @@
 package nodes
 
 import (
-	"fmt"
-	"maps"
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
@@ -14,77 +14,55 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumelist"
 )
 
-// reported returns what a machine says about itself.
-func reported(m observe.Machine) (list []issue.Issue) {
+// reported returns what a machine says about itself. A server also speaks about backups and the disks of all machines.
+func (m *machine) reported(e observe.Evidence, all map[string]*machine) (list []issue.Issue) {
 	for _, component := range m.Report.Pending {
 		f := issue.NewWarning(issue.SubjectNodes, m.Name+" has components that are not ready", printable.Redact(component))
 		f.Reporter = m.Name
-		list = append(list, f)
+		list = append(list, m.forDoctor(e, ofMachine(f, m.Name).Makes(issue.Degraded, withProblems)))
 	}
 	for _, p := range m.Report.Problems {
 		f := issue.FromProblem(p)
 		f.Subject = issue.SubjectNodes
-		f.Cause = printable.Redact(f.Cause)
+		f.Cause = cmp.Or(printable.Redact(f.Cause), string(p.Code))
 		f.Reporter = m.Name
-		if p.Code == issue.CheckFailed {
+		f = f.Raise(p.Code, f.Severity(), f.Cause, p.Remedy)
+		f = ofMachine(f, m.Name).Makes(issue.Degraded, withProblems)
+		owner, _, _ := strings.Cut(p.Object, ":") // a disk is NODE:DIRECTORY
+		switch {
+		case p.Code == issue.CheckFailed:
 			f.Level = issue.Unknown
+			f.State = issue.Unchecked
+			f.Alert = health.Warning
+		case m.Server && p.Code == health.DiskFilling && all[owner] != nil:
+			f = ofMachine(f, owner)
+		case m.Server:
+			f = backups.Adopt(f)
 		}
-		list = append(list, f)
+		list = append(list, m.forDoctor(e, f))
 	}
 	return list
 }
 
-// CheckMachines returns the findings behind the verdicts about machines that no other check of the doctor
-// has. It shows none of the advice of other machines, which root would paste on a server.
-func CheckMachines(e observe.Evidence) []issue.Issue {
-	var found issue.Groups
-	if e.Machines.Err != "" {
-		found.Add("", issue.NewUnknown(issue.SubjectNodes, "not all machines were asked for their problems: "+e.Machines.Err))
-	}
-	all := machinesOf(e)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		for _, f := range all[name].findings(e) {
-			key := fmt.Sprint(f.Level, f.Code, f.Object)
-			if f.Reporter == "" { // the object is the machine
-				key = string(f.Level) + " without report"
-			}
-			f.Name = name
-			found.Add(key, f.About(name).Follows(issue.DatastoreDown))
+// forDoctor gives a report its text, unless another check describes the same. It shows none of the advice of other
+// machines, which root would paste on a server.
+func (m *machine) forDoctor(e observe.Evidence, f issue.Issue) issue.Issue {
+	if m.Name == e.Config.Node.Name { // the doctor checks its host, components and certificates itself
+		if f.Code == "" || f.Component != "" || f.Code == issue.CertificateExpiring || f.Code == issue.MachineProblem {
+			return f.Unprinted()
 		}
+		return Describe(f, "", m.Name)
 	}
-	return found.Findings()
-}
-
-func (m *machine) findings(e observe.Evidence) (list []issue.Issue) {
-	doctor := suggest.On(m.Name, "kelp doctor")
-	hasKnownFault := m.nodeFails(e) || m.etcdProblem != ""
-	switch {
-	case m.Name == e.Config.Node.Name: // the doctor checks its host, components and certificates itself
-		for _, f := range reported(m.Machine) {
-			isChecked := f.Code == "" || f.Component != "" || f.Code == issue.CertificateExpiring || f.Code == issue.MachineProblem
-			if !isChecked {
-				list = append(list, Describe(f, "", m.Name))
-			}
-		}
-		return list
-	case m.Err != "" && hasKnownFault:
-		return nil
-	case m.Unreachable:
-		return []issue.Issue{issue.NewProblem(issue.SubjectNodes, "server "+m.Name+" does not respond", m.Err, doctor)}
+	isExplained := f.Code == "" && slices.ContainsFunc(m.Report.Problems, func(p health.Problem) bool { return p.Severity == health.Error })
+	if isExplained || OfListedVolume(e, f.Code, f.Object) {
+		return f.Unprinted()
 	}
-	for _, f := range reported(m.Machine) {
-		isExplained := f.Code == "" && slices.ContainsFunc(m.Report.Problems, func(p health.Problem) bool { return p.Severity == health.Error })
-		if isExplained || OfListedVolume(e, f.Code, f.Object) {
-			continue
-		}
-		f.Cause, _, _ = strings.Cut(f.Cause, "\n")
-		if f.Text == "" {
-			f = Describe(f, m.Name, m.Name)
-		}
-		f.Next = []string{doctor}
-		list = append(list, f.Follows(issue.NodeDown(m.Name)))
+	f.Cause, _, _ = strings.Cut(f.Cause, "\n")
+	if f.Text == "" {
+		f = Describe(f, m.Name, m.Name)
 	}
-	return append(list, m.silence()...)
+	f.Next = []string{suggest.On(m.Name, "kelp doctor")}
+	return f.Follows(issue.NodeDown(m.Name))
 }
 
 // OfListedVolume reports whether the doctor finds a problem of a claim in the list of volumes, too.

@@ -5,8 +5,10 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -33,7 +35,11 @@ func SurveyProcess(e observe.Evidence) (found []health.Problem) {
 	for _, c := range e.Certificates {
 		one := e
 		one.Certificates = []pki.Status{c}
-		found = append(found, issue.AsProblems(issue.CertificateExpiring, c.Name, CheckCertificates(one)...)...)
+		for _, f := range CheckCertificates(one) {
+			if f.NeedsAttention() {
+				found = append(found, f.On(issue.Cluster, objects.Name{Name: c.Name}).Alerting(issue.CertificateExpiring).Problem())
+			}
+		}
 	}
 	upgrade := e.Status.Upgrade
 	last := upgrade.Last
@@ -41,7 +47,8 @@ func SurveyProcess(e observe.Evidence) (found []health.Problem) {
 	rolledBack := last != nil && !last.Succeeded && last.RequestedBy == "" && e.Now.Sub(last.Ended) < rollbackAge
 	stuck := upgrade.Pending != nil && upgrade.Pending.Irreversible != ""
 	if rolledBack || stuck {
-		found = append(found, issue.AsProblems(issue.UpgradeFailed, issue.SubjectKelp, issue.NewWarning(issue.SubjectKelp, "the upgrade "+upgrade.Line(e.Now), "", "kelp status"))...)
+		cause := printable.Line("the upgrade " + upgrade.Line(e.Now))
+		found = append(found, health.Problem{Code: issue.UpgradeFailed, Object: issue.SubjectKelp, Severity: health.Warning, Cause: cause, Remedy: "kelp status"})
 	}
 	return found
 }

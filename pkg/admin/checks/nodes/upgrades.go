@@ -9,8 +9,12 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
+
+// KindUpgrade is the kind of the verdict about an upgrade, a restart or a reboot.
+const KindUpgrade = "Upgrade"
 
 // CheckUpgradeRequests reports the upgrades, restarts and reboots that have failed.
 func CheckUpgradeRequests(e observe.Evidence) (list []issue.Issue) {
@@ -35,5 +39,7 @@ func CheckUpgradeRequest(u apis.Upgrade, all []apis.Upgrade) []issue.Issue {
 	if u.HoldsReboots() {
 		advice = "automatic reboots are paused; repair the application, and then delete the request"
 	}
-	return []issue.Issue{issue.NewWarning(issue.SubjectCluster, text, u.Status.Message, suggest.Deleting(advice, suggest.Command("kelp", "kubectl", "delete", "upgrade", u.Name)))}
+	f := issue.NewWarning(issue.SubjectCluster, text, u.Status.Message, suggest.Deleting(advice, suggest.Command("kelp", "kubectl", "delete", "upgrade", u.Name)))
+	brief := "the " + cmp.Or(strings.ToLower(string(u.Spec.Action)), "upgrade") + " failed"
+	return []issue.Issue{f.On(issue.Cluster, objects.NameOf(KindUpgrade, &u)).Alerting(issue.UpgradeFailed).Makes(issue.Degraded, brief)}
 }

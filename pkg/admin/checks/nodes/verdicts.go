@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -14,17 +15,81 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 )
 
-// Judge returns a verdict for each member of the registry, each Node and each member of etcd, sorted by
-// name. It omits the nodes that an autoscaler is removing.
-func Judge(e observe.Evidence) (list issue.Verdicts) {
+// What the last line of the status says of a machine.
+const (
+	notReady     = "not ready"
+	withProblems = "with problems"
+)
+
+func ofMachine(f issue.Issue, name string) issue.Issue {
+	return f.On(issue.Machine, objects.Name{Name: name})
+}
+
+// CheckMachines judges each member of the registry, each Node and each member of etcd by what it says and whether it
+// responds. It omits the nodes that an autoscaler is removing.
+func CheckMachines(e observe.Evidence) (list []issue.Issue) {
+	var found issue.Groups
 	all := machinesOf(e)
-	// The doctor knows more about its own machine and its connections, but a verdict is the same everywhere.
-	shared := observe.Evidence{Now: e.Now, Config: e.Config, Cluster: objects.Cluster{Nodes: e.Cluster.Nodes}, Failover: e.Failover}
-	shared.Config.Node.Name = ""
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		list = append(list, all[name].judge(shared, e.Config.Node.Name))
+		m := all[name]
+		list = append(list, issue.Has(issue.Machine, objects.Name{Name: name}, issue.Ready))
+		if m.Joining {
+			list[len(list)-1].State = issue.Starting
+		}
+		for _, f := range slices.Concat(m.checkResponse(e), m.checkMember(e), m.reported(e, all)) {
+			key := fmt.Sprint(f.Level, f.Code, f.Object)
+			if f.Reporter == "" { // the object is the machine
+				key = string(f.Level) + " without report"
+			}
+			if f.Text == "" {
+				list = append(list, f)
+			} else {
+				found.Add(key, f.OnMachine(name).Follows(issue.DatastoreDown))
+			}
+		}
 	}
-	return list
+	return append(list, found.Issues()...)
+}
+
+// checkResponse reports a machine that gave no report, unless its Node shows that it is down.
+func (m *machine) checkResponse(e observe.Evidence) []issue.Issue {
+	doctor := suggest.On(m.Name, "kelp doctor")
+	var f issue.Issue
+	switch {
+	case m.nodeFails(e):
+		return nil
+	case m.Unreachable:
+		f = ofMachine(issue.NewProblem(issue.SubjectNodes, "server "+m.Name+" does not respond", m.Err, doctor), m.Name)
+		f = f.Raise(issue.NodeLost, health.Error, f.Text+" to "+e.Config.Node.Name+": "+m.Err, "kelp doctor").Makes(issue.Failing, notReady)
+	case m.Err != "" && !m.Joining:
+		f = ofMachine(issue.NewUnknown(issue.SubjectNodes, "the problems of "+m.Name+" were not checked"), m.Name)
+		f.Cause = "it gave no report: " + m.Err
+		f.Next = []string{doctor}
+		f = f.Raise(issue.CheckFailed, health.Warning, f.Cause, doctor).Makes(issue.Unchecked, "")
+	default:
+		return nil
+	}
+	if m.etcdProblem != "" || m.Name == e.Config.Node.Name { // the checks of the datastore and of kelp say more
+		f = f.Unprinted()
+	}
+	return []issue.Issue{f}
+}
+
+// checkMember judges its member of etcd, which has an alert of its own only if the machine is not lost. The check of
+// the datastore says why it does not work.
+func (m *machine) checkMember(e observe.Evidence) []issue.Issue {
+	if m.etcdProblem == "" {
+		return nil
+	}
+	f := issue.NewProblem(issue.SubjectDatastore, "the etcd member of "+m.Name+" does not work", m.etcdProblem, suggest.On(m.Name, "kelp doctor"))
+	f = ofMachine(f, m.Name).Makes(issue.Failing, notReady)
+	if m.isLearner { // no vote is missing
+		f.Level = issue.Warning
+	}
+	if !m.nodeFails(e) && !m.Unreachable && !m.Joining {
+		f = f.Alerting(issue.EtcdMemberFailing)
+	}
+	return []issue.Issue{f.Unprinted()}
 }
 
 // machine is all that is known about one machine.
@@ -53,6 +118,9 @@ func machinesOf(e observe.Evidence) map[string]*machine {
 			named(member.Name).isLearner = member.Learner
 		}
 	}
+	if e.API.Fault() != "" { // its Nodes can be out of date
+		return all
+	}
 	for i := range e.Cluster.Nodes {
 		n := &e.Cluster.Nodes[i]
 		named(n.Name).node = n
@@ -69,62 +137,4 @@ func (m *machine) nodeFails(e observe.Evidence) bool {
 		return false
 	}
 	return !nodefacts.Ready(m.node) || observe.IsDown(e, m.node)
-}
-
-// judge returns the verdict about the machine. The asker is the server that has collected the evidence.
-func (m *machine) judge(e observe.Evidence, asker string) issue.Verdict {
-	v := issue.Verdict{Category: issue.Machine, Kind: "Node", Name: m.Name, Summary: "with problems"}
-	var ofNode []issue.Issue
-	if m.node != nil {
-		ofNode = slices.DeleteFunc(checkNode(e, m.node), func(f issue.Issue) bool { return f.Level != issue.Problem })
-	}
-	switch {
-	case m.nodeFails(e):
-		v.Findings = issue.Merge(issue.NodeLost, m.Name, ofNode...)
-	case m.Unreachable:
-		v.Raise(issue.NodeLost, health.Error, "server "+m.Name+" does not respond to "+asker+": "+m.Err, "kelp doctor")
-	default:
-		v.Findings = append(issue.Merge(issue.NodePressure, m.Name, ofNode...), m.silence()...)
-	}
-	if m.etcdProblem != "" {
-		v.Findings = append(v.Findings, m.ofMember(e))
-	}
-	v.Findings = append(v.Findings, reported(m.Machine)...)
-
-	v.State = issue.StateOf(v.Findings)
-	if m.nodeFails(e) || m.Unreachable || m.etcdProblem != "" {
-		v.State = issue.Failing
-		v.Summary = "not ready"
-	}
-	if m.Joining && v.State == issue.Ready {
-		v.State = issue.Starting
-	}
-	return v
-}
-
-// ofMember returns the finding about a member of etcd that does not work. It has its own alert only if
-// the machine is not lost.
-func (m *machine) ofMember(e observe.Evidence) issue.Issue {
-	f := issue.NewProblem(issue.SubjectDatastore, "the etcd member of "+m.Name+" does not work", m.etcdProblem)
-	if m.nodeFails(e) || m.Unreachable || m.Joining {
-		return f
-	}
-	f.Next = []string{suggest.On(m.Name, "kelp doctor")}
-	if m.isLearner { // no vote is missing
-		f.Level = issue.Warning
-	}
-	return issue.Merge(issue.EtcdMemberFailing, m.Name, f)[0]
-}
-
-// silence returns the finding about a machine that gave no report, although nothing says that it is down.
-func (m *machine) silence() []issue.Issue {
-	if m.Err == "" || m.Joining {
-		return nil
-	}
-	f := issue.NewUnknown(issue.SubjectNodes, "the problems of "+m.Name+" were not checked")
-	f.Next = []string{suggest.On(m.Name, "kelp doctor")}
-	f.Cause = "it gave no report: " + m.Err
-	f.Code = issue.CheckFailed
-	f.Object = m.Name
-	return []issue.Issue{f}
 }

@@ -38,6 +38,7 @@ type backends struct {
 }
 
 func backendsOf(e observe.Evidence) *backends {
+	e = e.Indexed()
 	x := &backends{
 		Evidence:     e,
 		pods:         e.Graph(),
@@ -111,6 +112,7 @@ func (x *backends) checkPort(s *corev1.Service, portName string, pod *corev1.Pod
 	cause := fmt.Sprintf("the Service %s/%s has the targetPort %s, but pod %s ", s.Namespace, s.Name, s.Spec.Ports[i].TargetPort.String(), pod.Name)
 	f := issue.NewProblem(issue.SubjectServices, answers502, cause+"does not listen there, or only on localhost")
 	f.Next = []string{suggest.Kubectl(pod, "logs", pod.Name), correctTargetPort(s, i, pod, to.Port)}
+	f.CausedBy = objects.NameOf(references.Service, s)
 	target := observe.TargetOf(s, s.Spec.Ports[i], pod)
 	target.Port = to.Port
 	state := x.ComparePort(target)

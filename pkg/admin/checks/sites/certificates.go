@@ -20,9 +20,10 @@ import (
 func CheckWebsites(e observe.Evidence) []issue.Issue {
 	var found issue.Groups
 	for _, c := range e.Cluster.Certificates {
+		add := func(key string, f issue.Issue) { found.Add(key, ofCertificate(f, c.Host)) }
 		if isOverdue(e, c) {
 			f := overdueRenewal(e, c)
-			found.Add("overdue "+string(f.Level), f)
+			add("overdue "+string(f.Level), f)
 		}
 		if c.Failure == nil || !c.UnusedSince.IsZero() {
 			continue
@@ -39,12 +40,12 @@ func CheckWebsites(e observe.Evidence) []issue.Issue {
 		}
 		if c.Server == "" {
 			text := fmt.Sprintf("browsers reject https://%s, because it has only a certificate of the internal CA", c.Host)
-			found.Add(c.Failure.Reason, issue.NewProblem(issue.SubjectServices, text, c.Failure.Reason, next...))
+			add(c.Failure.Reason, issue.NewProblem(issue.SubjectServices, text, c.Failure.Reason, next...))
 		} else {
-			found.Add("renewal: "+c.Failure.Reason, issue.NewWarning(issue.SubjectServices, fmt.Sprintf("the certificate for %s was not renewed", c.Host), c.Failure.Reason, next...))
+			add("renewal: "+c.Failure.Reason, issue.NewWarning(issue.SubjectServices, fmt.Sprintf("the certificate for %s was not renewed", c.Host), c.Failure.Reason, next...))
 		}
 	}
-	return found.Findings()
+	return found.Issues()
 }
 
 // isOverdue reports whether a certificate is old, although no order has failed. kelp renews it when a third
@@ -62,4 +63,9 @@ func overdueRenewal(e observe.Evidence, c objects.Certificate) issue.Issue {
 		return issue.NewProblem(issue.SubjectServices, "the certificate for "+c.Host+" has expired", cause, next)
 	}
 	return issue.NewWarning(issue.SubjectServices, "the certificate for "+c.Host+" expires in "+duration.HumanDuration(left), cause, next)
+}
+
+// ofCertificate returns the issue of a certificate with its alert.
+func ofCertificate(f issue.Issue, name string) issue.Issue {
+	return f.On(issue.Cluster, objects.Name{Kind: "Certificate", Name: name}).Alerting(issue.SiteCertificate).Makes(issue.Degraded, "")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 )
 
@@ -27,7 +28,7 @@ func checkClaims(e observe.Evidence) []issue.Issue {
 			found.Add(f.Cause, f)
 		}
 		if c.Status.Phase == corev1.ClaimBound || len(references.Follow(&e.Cluster, references.OfClaim(c))) > 0 {
-			continue // CheckPods reports broken references
+			continue // workloads.Check reports broken references
 		}
 		switch {
 		case !workloads.IsUnbound(e, c):
@@ -43,7 +44,7 @@ func checkClaims(e observe.Evidence) []issue.Issue {
 			}
 		}
 	}
-	return found.Findings()
+	return found.Issues()
 }
 
 func claimName(c *corev1.PersistentVolumeClaim) string {
@@ -55,7 +56,7 @@ func describeUnused(c *corev1.PersistentVolumeClaim) issue.Issue {
 	return issue.Issue{
 		Level:   issue.Note,
 		Subject: issue.SubjectVolumes,
-		Name:    claimName(c),
+		About:   objects.NameOf(references.Claim, c),
 		Text:    claimName(c) + " has no volume yet",
 		Cause:   "no pod uses it, and its StorageClass waits for the first pod",
 	}
@@ -83,7 +84,7 @@ func awaitedPod(e observe.Evidence, c *corev1.PersistentVolumeClaim) *corev1.Pod
 func describeAwaiting(c *corev1.PersistentVolumeClaim, p *corev1.Pod) issue.Issue {
 	cause := "its StorageClass waits until " + observe.PodName(p) + " has a node"
 	f := issue.NewWarning(issue.SubjectVolumes, claimName(c)+" is not bound", cause, suggest.Describe("pod", p))
-	f.Name = claimName(c)
+	f.About = objects.NameOf(references.Claim, c)
 	return f.Follows(workloads.PodsDown(p))
 }
 
@@ -109,7 +110,7 @@ func checkReservedVolumes(c *corev1.PersistentVolumeClaim, reserved []*corev1.Pe
 		if why := mismatch(v, c); why != "" {
 			f := issue.NewWarning(issue.SubjectVolumes, claimName(c)+" does not get the volume that is reserved for it",
 				references.Volume+" "+v.Name+" "+why, suggest.Command("kelp", "kubectl", "describe", "pv", v.Name))
-			f.Name = claimName(c)
+			f.About = objects.NameOf(references.Claim, c)
 			list = append(list, f)
 		}
 	}

@@ -12,20 +12,21 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
 
-// CheckClosedServices reports all Services of which no port works on any pod, also those without a verdict.
-// The check of a site covers its backends. A headless Service may exist only to give pods their names, so it
-// counts only if it has a verdict.
+// CheckClosedServices reports the Services without a verdict of which no port works on any pod. The check of a site
+// covers its backends. A headless Service may exist only to give pods their names.
 func CheckClosedServices(e observe.Evidence) (list []issue.Issue) {
 	x := backendsOf(e)
 	judged := observe.JudgedServices(x.Evidence)
 	for i := range e.Cluster.Services {
 		s := &e.Cluster.Services[i]
 		list = append(list, x.checkCustomService(s)...)
-		mayBeUnused := isHeadless(s) && !slices.Contains(judged, s)
-		if !observe.HasBackends(s) || mayBeUnused {
+		isJudged := slices.Contains(judged, s) && !lacksAddress(s)
+		if !observe.HasBackends(s) || isHeadless(s) || isJudged {
 			continue
 		}
 		ready := x.pods.ReadyPodsOf(s)
@@ -91,9 +92,8 @@ func lastStart(p *corev1.Pod) time.Time {
 // describeClosed says why a pod refuses the connections of a Service. It is only a warning, because nothing
 // shows that a client needs the Service.
 func (x *backends) describeClosed(s *corev1.Service, p *corev1.Pod) issue.Issue {
-	text := fmt.Sprintf("Service %s/%s refuses connections", s.Namespace, s.Name)
 	logs := suggest.Kubectl(p, "logs", p.Name)
-	f := issue.NewWarning(issue.SubjectServices, text, "", logs).WithLogsOf(p).Shows(issue.Refuses(s.Namespace, s.Name))
+	f := refusal(s, "", logs).WithLogsOf(p)
 	for _, port := range s.Spec.Ports {
 		if state := x.ComparePort(observe.TargetOf(s, port, p)); state.IsMisbound() {
 			f.Cause = "pod " + p.Name + " " + state.Fault("the Service")
@@ -106,4 +106,11 @@ func (x *backends) describeClosed(s *corev1.Service, p *corev1.Pod) issue.Issue 
 	f.Cause = fmt.Sprintf("its targetPort is %s, but pod %s %s", port.TargetPort.String(), p.Name, state.Fault("the Service"))
 	f.Next = append(f.Next, correctTargetPort(s, 0, p, state.Port))
 	return f
+}
+
+// refusal returns the issue about a Service that refuses connections.
+func refusal(s *corev1.Service, cause string, next ...string) issue.Issue {
+	name := objects.NameOf(references.Service, s)
+	f := issue.NewWarning(issue.SubjectServices, name.String()+" refuses connections", cause, next...)
+	return f.On(issue.Service, name).Shows(issue.Refuses(s.Namespace, s.Name))
 }

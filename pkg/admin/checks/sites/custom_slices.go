@@ -61,9 +61,7 @@ func (x *backends) checkCustomService(s *corev1.Service) []issue.Issue {
 			return nil
 		}
 	}
-	text := fmt.Sprintf("Service %s/%s refuses connections", s.Namespace, s.Name)
-	f := issue.NewWarning(issue.SubjectServices, text, "the Service "+fault, advice, listSlices(s))
-	return []issue.Issue{f.Shows(issue.Refuses(s.Namespace, s.Name))}
+	return []issue.Issue{refusal(s, "the Service "+fault, advice, listSlices(s))}
 }
 
 // faultOfSlices returns why a port of a Service gets no address from its custom EndpointSlices, or "". The fault

@@ -38,10 +38,10 @@ func (all hostNames) add(site routing.Report, host string) {
 // ofSite returns the finding with the first host name of a site before its text, and the name of the object
 // as a detail. A site without a host name goes by the name of its object.
 func (all hostNames) ofSite(f issue.Issue, r routing.Report) issue.Issue {
-	f.Name = r.Kind + " " + r.Namespace + "/" + r.Name
+	f.About = nameOf(r)
 	hosts := all[ID(r)]
 	if len(hosts) == 0 {
-		f.Text = f.Name + " " + f.Text
+		f.Text = f.About.String() + " " + f.Text
 		return f
 	}
 	title := hosts[0]
@@ -49,6 +49,6 @@ func (all hostNames) ofSite(f issue.Issue, r routing.Report) issue.Issue {
 		title += " (and " + issue.Count(len(hosts)-1, "other name") + ")"
 	}
 	f.Text = title + " " + f.Text
-	f.Details = slices.Concat([]string{f.Name}, f.Details)
+	f.Details = slices.Concat([]string{f.About.String()}, f.Details)
 	return f
 }

@@ -25,6 +25,7 @@ func (x *backends) checkOutcomes(w objects.Website) issue.Issue {
 	}
 
 	f := describeFailures(seen)
+	f.Root = fmt.Sprint(ID(w.Report), seen.Status) // the cause has figures that change
 	if !seen.SiteFails() {
 		f.Level = issue.Warning
 		f.Text = "fails many requests, but other paths have worked"

@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -34,11 +35,11 @@ func checkAddressRequests(e observe.Evidence) []issue.Issue {
 		name := s.Namespace + "/" + s.Name
 		text := "Service " + name + " has the address " + s.Status.LoadBalancer.Ingress[0].IP + " instead of the address that it requests"
 		f := issue.NewWarning(issue.SubjectServices, text, cause, suggest.Describe("service", s))
-		f.Name = name
+		f.About = objects.Name{Namespace: s.Namespace, Name: s.Name}
 		services.Add("request", f)
 		requests = append(requests, servicelb.Requests(s)...)
 	}
-	list := services.Findings()
+	list := services.Issues()
 	slices.Sort(requests)
 	requests = slices.Compact(requests)
 	if len(requests) > 1 {

@@ -26,6 +26,7 @@ func (x *backends) withoutEndpoints(s *corev1.Service) issue.Issue {
 	if p := x.firstPodOf(s); p != nil {
 		f.Cause = x.whyNotReady(s, p)
 		f.Root = workloads.RootOf(x.Evidence, p)
+		f.CausedBy = x.OwnerOf(p)
 		return f.Follows(workloads.PodsDown(p))
 	}
 	for _, w := range x.workloads[s.Namespace] {
@@ -42,6 +43,7 @@ func (x *backends) withoutEndpoints(s *corev1.Service) issue.Issue {
 		return f
 	}
 	f.Cause = fmt.Sprintf("the Service %s/%s has the selector %s, which matches no pod", s.Namespace, s.Name, labels.Set(s.Spec.Selector))
+	f.CausedBy = objects.NameOf(references.Service, s)
 	f.Next = []string{suggest.Kubectl(s, "get", "pods", "--show-labels")}
 	for _, r := range references.Rejections(&x.Cluster) {
 		isWorkload := slices.Contains([]string{"Deployment", "StatefulSet", "DaemonSet"}, r.Object.Kind)
@@ -144,9 +146,7 @@ func (x *backends) checkSelectors(found *issue.Groups) {
 	}
 }
 
-// describeEmpty returns the finding about a Service that selects nothing, without advice.
+// describeEmpty returns the issue about a Service that selects nothing, without advice.
 func describeEmpty(s *corev1.Service) issue.Issue {
-	text := fmt.Sprintf("Service %s/%s refuses connections", s.Namespace, s.Name)
-	cause := fmt.Sprintf("its selector %s matches no pod", labels.Set(s.Spec.Selector))
-	return issue.NewWarning(issue.SubjectServices, text, cause).Shows(issue.Refuses(s.Namespace, s.Name))
+	return refusal(s, fmt.Sprintf("its selector %s matches no pod", labels.Set(s.Spec.Selector)))
 }

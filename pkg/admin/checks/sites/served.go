@@ -43,7 +43,7 @@ func CheckServed(e observe.Evidence) []issue.Issue {
 		}
 		services.Add(f.Cause, ofService(f, o.Namespace))
 	}
-	return slices.Concat(services.Findings(), checkAddressRequests(e), checkClaims(e))
+	return slices.Concat(services.Issues(), checkAddressRequests(e), checkClaims(e))
 }
 
 // noLocalPod is why a Service lacks an address if only nodes with its ready pods may give it their address.

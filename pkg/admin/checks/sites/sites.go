@@ -19,6 +19,10 @@ const (
 	gatewayPods = "kelp kubectl -n " + routing.Namespace + " describe pods"
 )
 
+func nameOf(r routing.Report) objects.Name {
+	return objects.Name{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}
+}
+
 // ID returns the name of a site in metrics and alerts.
 func ID(r routing.Report) string { return r.Kind + "/" + r.Namespace + "/" + r.Name }
 
@@ -32,15 +36,11 @@ func Check(e observe.Evidence) []issue.Issue {
 	var found issue.Groups
 	for _, r := range e.Cluster.Routes {
 		if r.IsGateway() {
-			found.Add(string(issue.GatewayDown), CheckRoute(r).Shows(issue.GatewayDown))
-		}
-	}
-	for _, s := range Judge(e) {
-		for _, f := range slices.Concat(s.outages, s.flaws) {
-			found.Add(causeKey(f), f)
+			found.Add(string(issue.GatewayDown), checkGatewayPods(r))
 		}
 	}
 	x := backendsOf(e)
+	unprinted := x.judgeSites(&found)
 	x.checkSelectors(&found)
 	var notes issue.Groups
 	for _, w := range e.Cluster.Websites {
@@ -48,17 +48,31 @@ func Check(e observe.Evidence) []issue.Issue {
 			notes.Add(causeKey(f), x.hosts.ofSite(f, w.Report))
 		}
 	}
-	return append(found.Findings(), notes.Findings()...)
+	return slices.Concat(unprinted, found.Issues(), notes.Issues(), checkSilentGateways(e))
 }
 
 // routeFails is the text of the findings about a route whose requests the gateway rejects.
 const routeFails = "cannot serve some or all requests"
 
-// CheckRoute reports an Ingress or a route whose requests the gateway rejects, in the words of the gateway.
-func CheckRoute(p objects.RouteProblem) issue.Issue {
+// checkGatewayPods reports a gateway without a ready pod.
+func checkGatewayPods(p objects.RouteProblem) issue.Issue {
 	r := routing.Report(p)
 	f := issue.NewProblem(issue.SubjectServices, routeFails, strings.Join(r.Problems, "; "), Describe(r))
-	return ofService(hostNames{}.ofSite(f, r), r.Namespace)
+	f = ofService(hostNames{}.ofSite(f, r), r.Namespace).Shows(issue.GatewayDown)
+	return f.On(issue.Cluster, nameOf(r)).Alerting(issue.SiteDown).Makes(issue.Degraded, "")
+}
+
+// checkSilentGateways reports that the requests of some pods of the gateway are missing. Those of the others can show
+// that a site fails, but not that it works again.
+func checkSilentGateways(e observe.Evidence) []issue.Issue {
+	t := e.Traffic
+	if t.Silent == 0 || t.Unknown() {
+		return nil
+	}
+	text := fmt.Sprintf("the requests of sites were not checked on %d of %d pods of the gateway: %s", t.Silent, t.Asked, observe.RequestCause(t.Err))
+	f := issue.Unread("the requests of sites", text, suggest.On(e.Config.Node.Name, "kelp doctor"))
+	f.Next = []string{"try again; if the gateway still does not answer, check its pods and their nodes"}
+	return []issue.Issue{f, issue.Undecided(issue.SiteDown, "")}
 }
 
 // checkRoute returns an outage for each broken reference of a route. Its other problems are then a flaw,

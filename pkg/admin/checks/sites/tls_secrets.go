@@ -24,7 +24,7 @@ func CheckTLSSecrets(e observe.Evidence) []issue.Issue {
 	var found issue.Groups
 	for _, c := range e.Cluster.TLSSecrets {
 		for _, f := range CheckExpiry(c, e.Now) {
-			found.Add(c.Source, f)
+			found.Add(c.Source, ofCertificate(f, c.Source))
 		}
 	}
 	for i := range e.Cluster.Ingresses {
@@ -32,7 +32,7 @@ func CheckTLSSecrets(e observe.Evidence) []issue.Issue {
 			found.Add(f.Cause, f)
 		}
 	}
-	return found.Findings()
+	return found.Issues()
 }
 
 // CheckExpiry reports a certificate in a Secret that has expired or expires soon.

@@ -2,6 +2,7 @@ package sites
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,45 +12,33 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// Site is an Ingress or a route that the gateway serves, or that nothing serves.
-type Site struct {
-	Kind      string         `json:"kind"`
-	Namespace string         `json:"namespace"`
-	Name      string         `json:"name"`
-	State     issue.State    `json:"state"`
-	Hosts     []objects.Host `json:"hosts,omitempty"`
-	// Backends counts the endpoints of its Services.
-	Backends      int                    `json:"backends"`
-	ReadyBackends int                    `json:"readyBackends"`
-	Errors        map[routing.Reason]int `json:"recentErrors,omitempty"`
-	// Requests counts the recent ones, and Failed those of them that ended with 5xx, hung or redirected to themselves.
-	Requests int      `json:"recentRequests,omitempty"`
-	Failed   int      `json:"recentFailures,omitempty"`
-	Problems []string `json:"problems,omitempty"`
-
-	hostNames []string
-	outages   []issue.Issue // why requests fail now
-	flaws     []issue.Issue // what else is wrong
-	// absences are the outages for lack of an add-on. The doctor has one finding for each add-on instead.
+// faults are what is wrong with one site.
+type faults struct {
+	outages []issue.Issue // why requests fail now
+	flaws   []issue.Issue // what else is wrong
+	// absences are the outages for lack of an add-on. The doctor has one issue for each add-on instead.
 	absences []issue.Issue
-	// certificates are the faults of its certificates. Sites share them, so they are findings of their own.
+	// certificates are the faults of its certificates. Sites share them, so they are issues of their own.
 	certificates []string
+	// ofRequests is set if its backends are ready, and its visitors get errors.
+	ofRequests bool
 }
 
 // Needs are the lists without which nothing proves that a site works.
-var Needs = []observe.Source{"routes", "ingresses", "backends", "networkpolicies", "namespaces", "pods"}
+var Needs = []observe.Source{"routes", "ingresses", "backends", "networkpolicies", "namespaces", "pods", "traffic"}
 
-// Judge returns the sites, sorted by namespace and name.
-func Judge(e observe.Evidence) (list []Site) {
-	x := backendsOf(e)
-	sites := map[string]*Site{}
-	site := func(r routing.Report) *Site {
-		if sites[ID(r)] == nil {
-			sites[ID(r)] = &Site{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name, hostNames: x.hosts[ID(r)]}
+// findFaults returns the faults of each site.
+func (x *backends) findFaults() map[objects.Name]*faults {
+	e := x.Evidence
+	sites := map[objects.Name]*faults{}
+	site := func(r routing.Report) *faults {
+		if sites[nameOf(r)] == nil {
+			sites[nameOf(r)] = new(faults)
 		}
-		return sites[ID(r)]
+		return sites[nameOf(r)]
 	}
 	for _, r := range e.Cluster.Routes {
 		if !r.IsGateway() {
@@ -85,77 +74,69 @@ func Judge(e observe.Evidence) (list []Site) {
 				f := issue.NewProblem(issue.SubjectServices, "is not served", b.WithSettings(e.Config).Fault, "kelp doctor")
 				s := site(r)
 				s.absences = append(s.absences, x.hosts.ofSite(f, r))
-			case sites[ID(r)] != nil:
+			case sites[nameOf(r)] != nil:
 				s := site(r)
 				s.certificates = append(s.certificates, b.Fault)
 			}
 		}
 	}
 
-	unchecked := e.Lacks(Needs...) || e.Traffic.Unknown()
-	for _, s := range sites {
-		s.conclude(unchecked)
-		list = append(list, *s)
-	}
-	slices.SortFunc(list, func(a, b Site) int {
+	return sites
+}
+
+// judgeSites adds the issues that the doctor prints to the groups, and returns the others.
+func (x *backends) judgeSites(found *issue.Groups) (unprinted []issue.Issue) {
+	sites := x.findFaults()
+	order := func(a, b objects.Name) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
-	})
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(sites), order) {
+		listed := issue.Has(issue.Site, name, issue.Ready)
+		if hosts := x.hosts[name.ID()]; len(hosts) > 0 {
+			listed.Title = hosts[0]
+		}
+		unprinted = append(unprinted, listed)
+		for _, f := range sites[name].issues(name) {
+			if f.Text == "" {
+				unprinted = append(unprinted, f)
+			} else {
+				found.Add(causeKey(f), f)
+			}
+		}
+	}
+	return unprinted
+}
+
+func (s *faults) issues(name objects.Name) (list []issue.Issue) {
+	outages := slices.Concat(s.outages, s.absences)
+	for i, f := range outages {
+		f = f.On(issue.Site, name).Alerting(issue.SiteDown).Makes(issue.Failing, "")
+		f.Root = cmp.Or(f.Root, causeKey(f))
+		if i > 0 && f.Text == outages[0].Text { // the alert names the site once
+			f.Summary = printable.Line(f.Cause)
+		}
+		if s.ofRequests {
+			f.Component = names.Gateway
+		}
+		if i >= len(s.outages) {
+			f = f.Unprinted()
+		}
+		list = append(list, f)
+	}
+	flaws := s.flaws
+	for _, cause := range s.certificates {
+		flaws = append(flaws, issue.Issue{Cause: cause})
+	}
+	for _, f := range flaws {
+		f.Summary = f.Cause
+		list = append(list, f.On(issue.Site, name).Makes(issue.Degraded, ""))
+	}
 	return list
 }
 
-// conclude sets the state and the problems from the findings.
-func (s *Site) conclude(unchecked bool) {
-	var causes []string
-	for _, f := range slices.Concat(s.outages, s.absences, s.flaws) {
-		causes = append(causes, f.Cause)
-	}
-	for _, cause := range append(causes, s.certificates...) {
-		if !slices.Contains(s.Problems, cause) {
-			s.Problems = append(s.Problems, cause)
-		}
-	}
-	switch {
-	case len(s.outages) > 0 || len(s.absences) > 0:
-		s.State = issue.Failing
-	case unchecked:
-		s.State = issue.Unchecked
-	case len(s.Problems) > 0:
-		s.State = issue.Degraded
-	default:
-		s.State = issue.Ready
-	}
-}
-
-// Verdict returns the site as an entry of the list of verdicts.
-func (s Site) Verdict() issue.Verdict {
-	v := issue.Verdict{Category: issue.Site, Kind: s.Kind, Namespace: s.Namespace, Name: s.Name, State: s.State, Hosts: s.hostNames}
-	if s.State == issue.Failing {
-		outages := slices.Concat(s.outages, s.absences)
-		for i, f := range outages {
-			outages[i].Root = cmp.Or(f.Root, causeKey(f))
-			if i > 0 && f.Text == outages[0].Text { // the alert names the site once
-				outages[i].Text = f.Cause
-				outages[i].Cause = ""
-			}
-		}
-		v.Findings = issue.Merge(issue.SiteDown, v.ID(), outages...)
-	}
-	return v
-}
-
-func (x *backends) describe(s *Site, w objects.Website) {
-	s.Hosts = w.Hosts
-	s.Errors = x.Traffic.Errors[ID(w.Report)]
-	s.Requests = x.Traffic.Outcomes[ID(w.Report)].Requests
-	s.Failed = x.Traffic.Outcomes[ID(w.Report)].Failed
-	for _, b := range w.Backends {
-		for _, to := range b.Endpoints {
-			s.Backends++
-			if to.Ready && to.Port != 0 && !x.Traffic.Refused[to] {
-				s.ReadyBackends++
-			}
-		}
-	}
+func (x *backends) describe(s *faults, w objects.Website) {
+	_, ready := countBackends(x.Evidence, w)
+	s.ofRequests = ready > 0 && x.Traffic.Outcomes[ID(w.Report)].SiteFails()
 	outages, flaws := x.checkSite(w)
 	unreached, partly := x.checkReachability(w)
 	outages = append(unreached, outages...)

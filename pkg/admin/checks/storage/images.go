@@ -14,9 +14,6 @@ import (
 
 // CheckImages names each image that nodes cannot get, and the servers that lack copies of others.
 func CheckImages(e observe.Evidence) []issue.Issue {
-	if e.Images.Err != "" {
-		return []issue.Issue{issue.NewUnknown(issue.SubjectImages, e.Images.Err)}
-	}
 	var list []issue.Issue
 	var lacking issue.Groups
 	for _, image := range e.Images.List {
@@ -31,7 +28,7 @@ func CheckImages(e observe.Evidence) []issue.Issue {
 			}
 		}
 	}
-	list = append(list, lacking.Findings()...)
+	list = append(list, lacking.Issues()...)
 	if len(list) == 0 && len(e.Images.List) > 0 {
 		return []issue.Issue{issue.NewGood(issue.SubjectImages, "all servers that respond have the imported images")}
 	}

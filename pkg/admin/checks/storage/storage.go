@@ -54,6 +54,7 @@ func CheckVolumeDisk(e observe.Evidence, s observe.Storage) []issue.Issue {
 	default:
 		return nil
 	}
+	f.About.Name = s.Node
 	if s.Node == e.Config.Node.Name {
 		f = f.Follows(issue.DiskUnusable)
 	}

@@ -21,7 +21,7 @@ func recreatedClaims(e observe.Evidence) (list []issue.Issue) {
 func formerVolumes(formers []copies.Former) issue.Issue {
 	newest := formers[0]
 	f := issue.NewWarning(issue.SubjectVolumes, newest.Headline(), newest.Details(), newest.Advice()...)
-	f.Name = newest.Claim
+	f.About.Name = newest.Claim
 	if newest.Awaited {
 		f.Level = issue.Problem
 	}

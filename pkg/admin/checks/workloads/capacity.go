@@ -26,7 +26,7 @@ func Capacities(e observe.Evidence) (list []Capacity) {
 	down := downNodes(e)
 	for _, w := range workloadsWithPods(e) {
 		list = append(list, Capacity{
-			ID: newWorkloadVerdict(w.Kind, w).ID(), Wanted: int(w.Wanted), Serving: tallyPods(e, w, down).serving, RollingOut: w.rollingOut, Pods: w.pods,
+			ID: w.name().ID(), Wanted: int(w.Wanted), Serving: tallyPods(e, w, down).serving, RollingOut: w.rollingOut, Pods: w.pods,
 		})
 	}
 	return list

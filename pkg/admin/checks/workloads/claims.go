@@ -9,6 +9,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 )
 
@@ -66,18 +67,19 @@ func unboundCause(e observe.Evidence, c *corev1.PersistentVolumeClaim) (cause st
 	return "the volume is being provisioned", nil
 }
 
-// JudgeClaims returns a verdict for each PersistentVolumeClaim.
-func JudgeClaims(e observe.Evidence) (list []issue.Verdict) {
+// CheckClaims gives each PersistentVolumeClaim its state. Other checks say why a claim has no volume.
+func CheckClaims(e observe.Evidence) (list []issue.Issue) {
 	for i := range e.Cluster.Claims {
 		c := &e.Cluster.Claims[i]
-		v := issue.Verdict{Category: issue.Claim, Kind: "PersistentVolumeClaim", Namespace: c.Namespace, Name: c.Name, State: issue.Starting}
+		f := issue.Has(issue.Claim, objects.NameOf(references.Claim, c), issue.Starting)
 		switch {
 		case c.Status.Phase == corev1.ClaimBound:
-			v.State = issue.Ready
+			f.State = issue.Ready
 		case IsUnbound(e, c):
-			v.State = issue.Failing
+			f.Summary = "not bound"
+			f = f.Makes(issue.Failing, f.Summary)
 		}
-		list = append(list, v)
+		list = append(list, f)
 	}
 	return list
 }

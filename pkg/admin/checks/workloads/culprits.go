@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
@@ -39,27 +39,27 @@ func checkShortages(e observe.Evidence, g *issue.Groups) (list []issue.Issue) {
 		n := &e.Cluster.Nodes[i]
 		for _, p := range pressures {
 			starved := slices.DeleteFunc(slices.Clone(byNode[n.Name]), func(l lostPod) bool { return !slices.Contains(starvedOf(l.message), p.resource) })
-			f, culprit := evictedCulprit(e, n, p.resource, starved)
-			if culprit == "" && p.resource == issue.Memory {
-				f, culprit = killedCulprit(e, n)
+			f := evictedCulprit(e, n, p.resource, starved)
+			if f.Level == "" && p.resource == issue.Memory {
+				f = killedCulprit(e, n)
 			}
-			if culprit != "" {
+			if f.Level != "" {
 				list = append(list, f.Shows(issue.Lacks(n.Name, p.resource), issue.Culprit(n.Name, p.resource)))
 			}
-			if culprit != "" || p.isOn(n) {
-				addEvicted(e, g, p.resource, starved, culprit)
+			if f.Level != "" || p.isOn(n) {
+				addEvicted(e, g, p.resource, starved, f.About)
 			}
 		}
 	}
 	return append(checkProcesses(e), list...)
 }
 
-// evictedCulprit returns the finding about the evicted pod that used the most, and its workload. That is "" if no pod
+// evictedCulprit returns the finding about the evicted pod that used the most. It is empty if no pod
 // used enough: the kubelet also evicts pods if a volume or the host is the cause.
-func evictedCulprit(e observe.Evidence, n *corev1.Node, r issue.Resource, starved []lostPod) (_ issue.Issue, workload string) {
+func evictedCulprit(e observe.Evidence, n *corev1.Node, r issue.Resource, starved []lostPod) issue.Issue {
 	evicted := slices.DeleteFunc(slices.Clone(starved), func(l lostPod) bool { return !nodeWasLow.MatchString(l.message) })
 	if len(evicted) == 0 {
-		return issue.Issue{}, ""
+		return issue.Issue{}
 	}
 	// For processes, the message has no use, but the kubelet evicts the pod with the most first.
 	l := slices.MinFunc(evicted, func(a, b lostPod) int {
@@ -71,18 +71,18 @@ func evictedCulprit(e observe.Evidence, n *corev1.Node, r issue.Resource, starve
 		issue.Space:  max(1, n.Status.Capacity.StorageEphemeral().Value()/10),
 	}
 	if used < least[r] {
-		return issue.Issue{}, ""
+		return issue.Issue{}
 	}
 	amount := printable.Size(used)
 	if r == issue.Processes {
 		amount = "the most"
 	}
-	workload = l.owner(e)
+	workload := l.owner(e)
 	text := fmt.Sprintf("node %s ran out of %s: %s used %s", n.Name, r, workload, amount)
 	cause := fmt.Sprintf("the kubelet evicted pod %s/%s %s ago", l.namespace, l.name, duration.HumanDuration(e.Now.Sub(l.last)))
 	f := issue.NewWarning(issue.SubjectPods, text, cause, culpritAdvice[r])
-	f.Name = workload
-	return f, workload
+	f.About = workload
+	return f
 }
 
 var culpritAdvice = map[issue.Resource]string{
@@ -91,9 +91,9 @@ var culpritAdvice = map[issue.Resource]string{
 	issue.Processes: "find out why it starts so many; if it needs them, set podPidsLimit of the kubelet, and replace the pod",
 }
 
-// killedCulprit returns the finding about the pod that the kernel has last killed for the memory of a node, and its
-// workload. The kernel prefers large processes.
-func killedCulprit(e observe.Evidence, n *corev1.Node) (f issue.Issue, workload string) {
+// killedCulprit returns the finding about the pod that the kernel has last killed for the memory of a node.
+// The kernel prefers large processes.
+func killedCulprit(e observe.Evidence, n *corev1.Node) (f issue.Issue) {
 	last := e.Now.Add(-shortageNotice)
 	for i := range e.Cluster.Pods {
 		p := &e.Cluster.Pods[i]
@@ -105,13 +105,13 @@ func killedCulprit(e observe.Evidence, n *corev1.Node) (f issue.Issue, workload 
 			continue
 		}
 		last = at
-		workload = e.OwnerOf(p).String()
+		workload := e.OwnerOf(p)
 		text := fmt.Sprintf("node %s ran out of memory: %s probably used the most", n.Name, workload)
 		cause := fmt.Sprintf("the kernel killed a container of %s %s ago", observe.PodName(p), duration.HumanDuration(e.Now.Sub(at)))
 		f = issue.NewWarning(issue.SubjectPods, text, cause, culpritAdvice[issue.Memory])
-		f.Name = workload
+		f.About = workload
 	}
-	return f, workload
+	return f
 }
 
 // killedForNode returns when the kernel has killed a container of a pod, unless its own limit may have been the reason.
@@ -131,17 +131,17 @@ func killedForNode(e observe.Evidence, p *corev1.Pod) (at time.Time, found bool)
 }
 
 // addEvicted adds a finding for each workload besides the culprit that has lost pods, and has no finding of its own.
-func addEvicted(e observe.Evidence, g *issue.Groups, r issue.Resource, starved []lostPod, culprit string) {
+func addEvicted(e observe.Evidence, g *issue.Groups, r issue.Resource, starved []lostPod, culprit objects.Name) {
 	for _, l := range starved {
 		workload := l.owner(e)
 		key := fmt.Sprint("evicted from ", l.node, " for ", r)
 		// A single pod has a finding of its own. If a pod is gone with its workload, nobody misses it.
-		hasNoWorkload := strings.HasPrefix(workload, "Pod ")
+		hasNoWorkload := workload.Kind == "Pod"
 		if workload == culprit || hasNoWorkload || g.HasName(key, workload) {
 			continue
 		}
-		f := issue.NewWarning(issue.SubjectPods, workload+" has lost a pod", fmt.Sprintf("node %s evicted it for lack of %s", l.node, r), solveShortage)
-		f.Name = workload
+		f := issue.NewWarning(issue.SubjectPods, workload.String()+" has lost a pod", fmt.Sprintf("node %s evicted it for lack of %s", l.node, r), solveShortage)
+		f.About = workload
 		g.Add(key, f.Follows(issue.Lacks(l.node, r)))
 	}
 }

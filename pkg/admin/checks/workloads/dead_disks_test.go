@@ -51,13 +51,13 @@ func TestReadyPodOnDeadDiskIsFailing(t *testing.T) {
 		e := readyPodWithVolume(c.dir)
 		report := observe.Report{Problems: []health.Problem{{Code: c.code, Object: storageDir}}}
 		e.Machines.List = []observe.Machine{{Name: c.reporter, Report: report}}
-		list := Judge(e)
+		list := issue.Judge(Check(e))
 		if len(list) != 1 || list[0].State != c.want {
 			t.Errorf("%s: the verdicts are %+v, want %s", name, list, c.want)
 			continue
 		}
-		found := list[0].Findings
-		alerts := len(found) == 1 && found[0].Code == issue.WorkloadDown && strings.Contains(found[0].Text+found[0].Cause, "dead disk of node one")
+		found := list[0].Issues
+		alerts := len(found) == 1 && found[0].Code == issue.WorkloadDown && strings.Contains(found[0].Summary, "dead disk of node one")
 		if alerts != (c.want == issue.Failing) {
 			t.Errorf("%s: the findings are %+v", name, found)
 		}

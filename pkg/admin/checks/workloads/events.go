@@ -12,6 +12,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 const (
@@ -21,8 +22,8 @@ const (
 	maxEventAge = 15 * time.Minute
 )
 
-// checkCreation reports controllers that cannot create pods, and returns them.
-func checkCreation(e observe.Evidence, g *issue.Groups) (reported []corev1.ObjectReference) {
+// checkCreation reports controllers that cannot create pods, and returns their workloads.
+func checkCreation(e observe.Evidence, g *issue.Groups) (reported []objects.Name) {
 	for i := range e.Cluster.Events {
 		v := &e.Cluster.Events[i]
 		o := v.InvolvedObject
@@ -44,10 +45,10 @@ func checkCreation(e observe.Evidence, g *issue.Groups) (reported []corev1.Objec
 		}
 		f := issue.NewProblem(issue.SubjectPods, fmt.Sprintf("%s %s/%s cannot create pods", strings.ToLower(o.Kind), o.Namespace, o.Name), cause, next...)
 		if inOwnNamespace(v) {
-			f.Name = o.Kind + " " + o.Namespace + "/" + o.Name
+			f.About = objects.Name{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
+			reported = append(reported, e.Graph().WorkloadOf(f.About))
 		}
 		g.Add(key, f)
-		reported = append(reported, o)
 	}
 	return reported
 }

@@ -27,8 +27,8 @@ type runFailure struct {
 	finding issue.Issue
 }
 
-// judgeJobs returns a verdict for each Job that fails, or for its CronJob if it has one.
-func judgeJobs(e observe.Evidence) (list []Judged) {
+// judgeJobs returns an issue for each Job that fails, or for its CronJob if it has one.
+func judgeJobs(e observe.Evidence) (list []issue.Issue) {
 	crons := map[types.UID]*batchv1.CronJob{}
 	for i := range e.Cluster.CronJobs {
 		crons[e.Cluster.CronJobs[i].UID] = &e.Cluster.CronJobs[i]
@@ -64,18 +64,15 @@ func judgeJobs(e observe.Evidence) (list []Judged) {
 	return list
 }
 
-func failedRun(kind string, o metav1.Object, code health.Code, run runFailure) Judged {
-	v := newWorkloadVerdict(kind, o)
-	v.State = issue.Failing
-	v.finding = run.finding
+func failedRun(kind string, o metav1.Object, code health.Code, run runFailure) issue.Issue {
+	f := run.finding.On(issue.Workload, objects.NameOf(kind, o))
 	if job := run.job; job != nil {
-		v.Silenced = v.Silenced || objects.Silenced(job) || objects.Silenced(&job.Spec.Template)
+		f.Silenced = objects.Silenced(job) || objects.Silenced(&job.Spec.Template)
 	}
 	if cron, ok := o.(*batchv1.CronJob); ok {
-		v.Silenced = v.Silenced || objects.Silenced(&cron.Spec.JobTemplate.Spec.Template)
+		f.Silenced = f.Silenced || objects.Silenced(&cron.Spec.JobTemplate.Spec.Template)
 	}
-	v.Raise(code, health.Warning, run.cause, "kelp doctor")
-	return v
+	return f.Raise(code, health.Warning, run.cause, "kelp doctor").Makes(issue.Failing, "")
 }
 
 func newestPodsOfJobs(e observe.Evidence) map[string]*corev1.Pod {

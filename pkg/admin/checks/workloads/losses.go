@@ -11,6 +11,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
@@ -23,7 +24,7 @@ type lostPod struct {
 	namespace, name string
 	node            string // that has evicted or rejected it
 	// workload is empty if the pod is gone.
-	workload string
+	workload objects.Name
 }
 
 // lostPods returns the recent ones by namespace. Deployments keep such pods, while other controllers
@@ -31,10 +32,10 @@ type lostPod struct {
 func lostPods(e observe.Evidence) map[string][]lostPod {
 	lost := map[string][]lostPod{}
 	seen := map[types.UID]bool{}
-	workloads := map[types.UID]string{}
+	workloads := map[types.UID]objects.Name{}
 	for i := range e.Cluster.Pods {
 		p := &e.Cluster.Pods[i]
-		workloads[p.UID] = e.OwnerOf(p).String()
+		workloads[p.UID] = e.OwnerOf(p)
 		if at := lastChange(p); ruleOf[p.Status.Reason].treatment == endsPod && e.Now.Sub(at) < maxHistory {
 			seen[p.UID] = true
 			once := series{count: 1, first: at, last: at, reason: p.Status.Reason, message: p.Status.Message}
@@ -73,8 +74,8 @@ func later(a, b time.Time) time.Time {
 func stem(name string) string { return name[:max(0, strings.LastIndexByte(name, '-'))] }
 
 // owner returns the workload of the pod. If the pod is gone, its name tells that, or stands for it.
-func (l lostPod) owner(e observe.Evidence) string {
-	if l.workload != "" {
+func (l lostPod) owner(e observe.Evidence) objects.Name {
+	if l.workload.Name != "" {
 		return l.workload
 	}
 	for _, w := range List(e.Cluster) {
@@ -83,26 +84,26 @@ func (l lostPod) owner(e observe.Evidence) string {
 			name = stem(name)
 		}
 		if w.Namespace == l.namespace && w.Name == name {
-			return w.String()
+			return w.name()
 		}
 	}
-	return "Pod " + l.namespace + "/" + l.name
+	return objects.Name{Kind: "Pod", Namespace: l.namespace, Name: l.name}
 }
 
 // countsFor reports whether the pod was one of a workload. That of a former ReplicaSet does not count,
 // because the template may have been corrected.
 func (l lostPod) countsFor(w Workload) bool {
 	switch {
-	case l.last.Before(w.CreationTimestamp.Time), w.Kind == "Pod", l.workload != "" && l.workload != w.String():
+	case l.last.Before(w.CreationTimestamp.Time), w.Kind == "Pod", l.workload.Name != "" && l.workload != w.name():
 		return false
 	case len(w.pods) > 0:
 		return slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return stem(p.Name) == stem(l.name) })
 	}
-	return l.workload != "" || stem(l.name) == w.Name
+	return l.workload.Name != "" || stem(l.name) == w.Name
 }
 
-// judgeHistory adds what keeps happening to a workload, whose present pods may all be ready.
-func (v *Judged) judgeHistory(e observe.Evidence, w Workload, lost []lostPod) {
+// withHistory returns the issue of a workload, and what keeps happening to it, although its present pods may all be ready.
+func withHistory(e observe.Evidence, w Workload, now issue.Issue, lost []lostPod) []issue.Issue {
 	var s series
 	var needs []issue.Fact
 	for _, l := range lost {
@@ -114,25 +115,27 @@ func (v *Judged) judgeHistory(e observe.Evidence, w Workload, lost []lostPod) {
 		}
 	}
 	isOneIncident := s.count <= int(w.Wanted) && s.span() < minSpan
+	var f issue.Issue
+	var summary string
 	switch {
 	case s.goesOn(e.Now) && !isOneIncident:
 		text := w.String() + " keeps losing its pods"
 		look := suggest.Kubectl(w, "get", "events", "--sort-by=.lastTimestamp")
-		v.finding = issue.NewProblem(issue.SubjectPods, text+" ("+s.describe(e.Now)+")", s.reason+": "+strings.TrimSpace(s.message), ruleOf[s.reason].before(look)...)
+		f = issue.NewProblem(issue.SubjectPods, text+" ("+s.describe(e.Now)+")", s.reason+": "+strings.TrimSpace(s.message), ruleOf[s.reason].before(look)...)
 		if len(needs) > 0 {
-			v.finding.Next = []string{solveShortage, look}
-			v.finding = v.finding.Follows(needs...)
+			f.Next = []string{solveShortage, look}
+			f = f.Follows(needs...)
 		}
-		v.markUnstable(text + ": " + s.reason)
+		summary = text + ": " + s.reason
+		now = now.Unprinted()
 	case slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return keepsRestarting(e, p) }):
-		v.markUnstable("a container of " + w.String() + " keeps restarting")
+		summary = "a container of " + w.String() + " keeps restarting"
+	default:
+		return []issue.Issue{now}
 	}
-}
-
-func (v *Judged) markUnstable(cause string) {
-	if len(v.Findings) > 0 { // it has a graver alert
-		return
+	f = f.On(issue.Workload, w.name())
+	if now.Alert == "" { // otherwise it has a graver alert
+		f = f.Raise(issue.WorkloadUnstable, health.Warning, summary, "kelp doctor").Makes(issue.Degraded, "")
 	}
-	v.State = issue.Degraded
-	v.Raise(issue.WorkloadUnstable, health.Warning, cause, "kelp doctor")
+	return []issue.Issue{f, now}
 }

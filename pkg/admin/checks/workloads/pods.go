@@ -26,16 +26,16 @@ const (
 	cannotPullKind    = "pull "
 )
 
-// CheckPods reports pods that do not start, crash or do not stop, pods that cannot be created, and the
+// Check judges the workloads, and reports pods that do not start, crash or do not stop, pods that cannot be created, and the
 // broken references of pods and claims. Each cause is one finding.
-func CheckPods(e observe.Evidence) []issue.Issue {
+func Check(e observe.Evidence) []issue.Issue {
 	var g issue.Groups
 	for i := range e.Cluster.Pods {
 		p := &e.Cluster.Pods[i]
 		if f, kind := checkPod(e, p); kind != "" {
 			key := causeKey(e, p, kind)
 			f.Cause = cmp.Or(milliMemory(p), f.Cause)
-			f.Name = e.OwnerOf(p).String()
+			f.About = e.OwnerOf(p)
 			if kind != "stranded" && isOutdated(e, p) {
 				key = owner(p) + " outdated"
 				f = asOutdated(f, p)
@@ -44,16 +44,16 @@ func CheckPods(e observe.Evidence) []issue.Issue {
 		}
 	}
 	cannotCreate := checkCreation(e, &g)
-	checkWorkloads(e, &g, cannotCreate)
+	judged := checkWorkloads(e, &g, cannotCreate)
 	checkReferences(e, &g)
 	checkAutoscalers(e, &g)
 	checkRecurring(e, &g)
 	culprits := checkShortages(e, &g)
-	list := append(culprits, g.Findings()...)
-	if e.Lacks("pods") || slices.ContainsFunc(list, issue.Issue.NeedsAttention) {
-		return list
+	list := append(culprits, g.Issues()...)
+	if !e.Lacks("pods") && !slices.ContainsFunc(list, issue.Issue.NeedsAttention) {
+		list = append(list, countPods(e))
 	}
-	return append(list, countPods(e))
+	return append(judged, list...)
 }
 
 // causeKey returns the same key for the pods whose problems have the same cause.

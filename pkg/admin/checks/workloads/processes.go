@@ -37,10 +37,10 @@ func checkProcesses(e observe.Evidence) []issue.Issue {
 		seen[pod+v.Reason] = true
 		if f, found := ofProcessEvent(e, v); found {
 			node := v.Source.Host
-			g.Add(f.Name+v.Reason, f.Shows(issue.AtProcessLimit(pod), issue.Lacks(node, issue.Processes), issue.Culprit(node, issue.Processes)))
+			g.Add(f.About.ID()+v.Reason, f.Shows(issue.AtProcessLimit(pod), issue.Lacks(node, issue.Processes), issue.Culprit(node, issue.Processes)))
 		}
 	}
-	return g.Findings()
+	return g.Issues()
 }
 
 // ofProcessEvent returns a problem while the event is true. After a shortage, a warning stays.
@@ -48,16 +48,16 @@ func ofProcessEvent(e observe.Evidence, v *corev1.Event) (f issue.Issue, found b
 	l := lostPod{namespace: v.Namespace, name: v.InvolvedObject.Name}
 	isCurrent := false
 	if i := slices.IndexFunc(e.Cluster.Pods, func(p corev1.Pod) bool { return observe.IsAbout(v, &p) }); i >= 0 {
-		l.workload = e.OwnerOf(&e.Cluster.Pods[i]).String()
+		l.workload = e.OwnerOf(&e.Cluster.Pods[i])
 		isCurrent = !podutil.IsPodTerminal(&e.Cluster.Pods[i]) && e.Now.Sub(observe.EventTime(v)) < processNotice
 	}
 	workload := l.owner(e)
-	text := workload + " is at or near its limit of processes"
+	text := workload.String() + " is at or near its limit of processes"
 	if v.Reason == pids.Shortage {
 		text = fmt.Sprintf("node %s ran out of processes: %s used the most", v.Source.Host, workload)
 	}
 	f = issue.NewWarning(issue.SubjectPods, text, "pod "+l.name+": "+printable.Redact(v.Message), culpritAdvice[issue.Processes])
-	f.Name = workload
+	f.About = workload
 	if isCurrent {
 		f.Level = issue.Problem
 	}

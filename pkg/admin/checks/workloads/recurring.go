@@ -25,7 +25,10 @@ var judgedKinds = []string{"Ingress", "IngressRoute", "HelmChart", "HelmChartCon
 
 // checkRecurring shows the warning events that keep recurring, and that no other check covers.
 func checkRecurring(e observe.Evidence, g *issue.Groups) {
-	type topic struct{ object, reason string }
+	type topic struct {
+		object objects.Name
+		reason string
+	}
 	var topics []topic
 	counted := map[topic]series{}
 	example := map[topic]*corev1.Event{}
@@ -51,7 +54,7 @@ func checkRecurring(e observe.Evidence, g *issue.Groups) {
 		text := fmt.Sprintf("%s keeps getting the event %s (%s)", t.object, t.reason, s.describe(e.Now))
 		look := suggest.Kubectl(example[t], "get", "events", "--sort-by=.lastTimestamp")
 		f := issue.NewWarning(issue.SubjectPods, text, printable.Redact(s.message), ruleOf[t.reason].before(look)...)
-		f.Name = t.object
+		f.About = t.object
 		g.Add("event "+t.reason+" "+s.message, f)
 	}
 }
@@ -78,7 +81,7 @@ func byName[T any](list []T) map[string]metav1.Object {
 }
 
 // subjectOf returns the object for which an event counts. For a pod, that is its workload.
-func (x objectIndex) subjectOf(e observe.Evidence, v *corev1.Event) (object string, counts bool) {
+func (x objectIndex) subjectOf(e observe.Evidence, v *corev1.Event) (object objects.Name, counts bool) {
 	about := v.InvolvedObject
 	name := about.Namespace + "/" + about.Name
 	ofKind, listed := x[about.Kind]
@@ -87,15 +90,15 @@ func (x objectIndex) subjectOf(e observe.Evidence, v *corev1.Event) (object stri
 	isGone := listed && !exists
 	isFromKelp := strings.HasPrefix(v.ReportingController, "kelp.io/") // it reports these problems itself, until they end
 	if isGone || isFromKelp || !inOwnNamespace(v) || slices.Contains(judgedKinds, about.Kind) {
-		return "", false
+		return objects.Name{}, false
 	}
 	if p, isPod := o.(*corev1.Pod); isPod {
-		return e.OwnerOf(p).String(), troublesPod(v, p)
+		return e.OwnerOf(p), troublesPod(v, p)
 	}
 	// Other controllers use reasons such as Failed, too, and nothing judges the state of their objects.
 	how := ruleOf[v.Reason].treatment
 	isUnjudged := !listed && how != harmless
-	return about.Kind + " " + strings.TrimPrefix(name, "/"), how == shown || isUnjudged
+	return objects.Name{Kind: about.Kind, Namespace: about.Namespace, Name: about.Name}, how == shown || isUnjudged
 }
 
 // inOwnNamespace reports whether an event is where Kubernetes puts those of its object. Tenants can

@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/gateway/routing"
 )
@@ -60,7 +60,7 @@ func checkReferences(e observe.Evidence, g *issue.Groups) {
 			consequence = "cannot start"
 		}
 		for _, b := range references.Follow(&e.Cluster, links) {
-			addBreak(g, b.WithSettings(e.Config), p.Namespace, e.OwnerOf(p).String(), consequence)
+			addBreak(g, b.WithSettings(e.Config), e.OwnerOf(p), consequence)
 		}
 	}
 	for _, t := range references.Templates(&e.Cluster) {
@@ -68,23 +68,23 @@ func checkReferences(e observe.Evidence, g *issue.Groups) {
 			continue
 		}
 		for _, b := range references.Follow(&e.Cluster, t.Links()) {
-			addBreak(g, b.WithSettings(e.Config), t.Namespace, t.Kind+" "+t.Namespace+"/"+t.Name, "will fail at its next run")
+			addBreak(g, b.WithSettings(e.Config), objects.NameOf(t.Kind, t), "will fail at its next run")
 		}
 	}
 }
 
 // addBreak adds the finding about a broken link of a workload, unless it already has one for that cause.
-func addBreak(g *issue.Groups, b references.Break, namespace, workload, consequence string) {
+func addBreak(g *issue.Groups, b references.Break, workload objects.Name, consequence string) {
 	key := missingKind + b.Key()
-	f := issue.NewWarning(issue.SubjectPods, workload+" "+consequence, b.Cause(), b.Advice...)
+	f := issue.NewWarning(issue.SubjectPods, workload.String()+" "+consequence, b.Cause(), b.Advice...)
 	if b.Optional {
 		key = "optional " + key
 		f.Level = issue.Note
-		f.Text = workload + " has a broken reference that is optional or not in use"
+		f.Text = workload.String() + " has a broken reference that is optional or not in use"
 		f.Next = nil
 	}
-	f.Name = workload
-	isPackaged := namespace == metav1.NamespaceSystem || namespace == routing.Namespace
+	f.About = workload
+	isPackaged := workload.Namespace == metav1.NamespaceSystem || workload.Namespace == routing.Namespace
 	isByDesign := b.Optional && isPackaged // users may add these objects
 	if !isByDesign && !g.HasName(key, workload) {
 		g.Add(key, f)
@@ -102,9 +102,9 @@ func checkClaimReferences(e observe.Evidence, g *issue.Groups, c *corev1.Persist
 
 // UnboundClaim returns the finding about a claim that should have a volume by now.
 func UnboundClaim(e observe.Evidence, c *corev1.PersistentVolumeClaim) issue.Issue {
-	name := fmt.Sprintf("PersistentVolumeClaim %s/%s", c.Namespace, c.Name)
+	name := objects.NameOf(references.Claim, c)
 	cause, next := unboundCause(e, c)
-	f := issue.NewProblem(issue.SubjectVolumes, name+" is not bound", cause, slices.Concat(next, []string{suggest.Describe("pvc", c)})...)
-	f.Name = name
+	f := issue.NewProblem(issue.SubjectVolumes, name.String()+" is not bound", cause, slices.Concat(next, []string{suggest.Describe("pvc", c)})...)
+	f.About = name
 	return f
 }

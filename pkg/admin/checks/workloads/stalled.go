@@ -40,7 +40,7 @@ func CheckDeletions(e observe.Evidence) []issue.Issue {
 	var found issue.Groups
 	for i := range e.Cluster.Namespaces {
 		n := &e.Cluster.Namespaces[i]
-		stopping := func(p corev1.Pod) bool { return p.Namespace == n.Name && p.DeletionTimestamp != nil } // CheckPods knows their deadline
+		stopping := func(p corev1.Pod) bool { return p.Namespace == n.Name && p.DeletionTimestamp != nil } // Check knows their deadline
 		if stalled(n) && !slices.ContainsFunc(e.Cluster.Pods, stopping) {
 			f := stuckNamespace(n)
 			found.Add(f.Cause, f)
@@ -58,7 +58,7 @@ func CheckDeletions(e observe.Evidence) []issue.Issue {
 			found.Add(cause, issue.NewWarning(issue.SubjectVolumes, text, cause, next...))
 		}
 	}
-	return found.Findings()
+	return found.Issues()
 }
 
 // stepsToKeepData returns how the data of a deleted claim survives the next stop of its pod. Nothing can

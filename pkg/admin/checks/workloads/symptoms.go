@@ -59,17 +59,6 @@ func isOnDownNode(e observe.Evidence, p *corev1.Pod) bool {
 	return false
 }
 
-// plainCause returns why a workload does not work, for an alert. If the cause is the text of the finding about
-// one of its pods, it returns the symptom of that pod after a subject.
-func plainCause(e observe.Evidence, w Workload, cause, subject string) string {
-	for _, p := range w.pods {
-		if f, _ := checkPod(e, p); f.Text == cause {
-			return subject + " " + symptomOf(e, p)
-		}
-	}
-	return cause
-}
-
 // symptomOf returns the sentence of Trouble without its subject.
 func symptomOf(e observe.Evidence, p *corev1.Pod) string {
 	if isOnDownNode(e, p) {

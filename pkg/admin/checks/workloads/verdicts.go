@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/admin/internal/suggest"
@@ -23,39 +22,33 @@ const startPatience = 5 * time.Minute
 // Needs are the lists without which workloads cannot be judged.
 var Needs = []observe.Source{"pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs"}
 
-// Judged is the verdict about a workload, a Job or a CronJob.
-type Judged struct {
-	issue.Verdict
-	// finding has what no finding about its pods says. Its level can be empty.
-	finding issue.Issue
-}
-
-func newWorkloadVerdict(kind string, o metav1.Object) Judged {
-	return Judged{Verdict: issue.Verdict{
-		Category: issue.Workload, Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName(), State: issue.Ready, Silenced: objects.Silenced(o),
-	}}
-}
-
-// Judge returns a verdict for each workload that should run, and for each Job and CronJob that fails.
-func Judge(e observe.Evidence) (list []Judged) {
+// checkWorkloads judges each workload that should run, and each Job and CronJob that fails. What no pod shows goes to
+// the groups, except for the workloads in cannotCreate, which already have an issue. It returns the other issues.
+func checkWorkloads(e observe.Evidence, g *issue.Groups, cannotCreate []objects.Name) (unprinted []issue.Issue) {
 	down := downNodes(e)
 	lost := lostPods(e)
+	var list []issue.Issue
 	for _, w := range workloadsWithPods(e) {
-		if w.Wanted > 0 && w.DeletionTimestamp == nil {
-			v := judgeWorkload(e, w, tallyPods(e, w, down))
-			v.judgeHistory(e, w, lost[w.Namespace])
-			list = append(list, v)
+		if w.Wanted == 0 || w.DeletionTimestamp != nil {
+			continue
+		}
+		listed := issue.Has(issue.Workload, w.name(), issue.Ready)
+		listed.Silenced = slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return objects.Silenced(p) })
+		unprinted = append(unprinted, listed)
+		list = append(list, withHistory(e, w, judgeWorkload(e, w, tallyPods(e, w, down)), lost[w.Namespace])...)
+	}
+	if e.Lacks(Needs...) { // a missing pod would prove nothing
+		return unprinted
+	}
+	for _, f := range append(list, judgeJobs(e)...) {
+		switch {
+		case f.Text != "" && !slices.Contains(cannotCreate, f.About):
+			g.Add(f.About.ID(), f)
+		case f.State != issue.Ready:
+			unprinted = append(unprinted, f.Unprinted())
 		}
 	}
-	list = append(list, judgeJobs(e)...)
-	if e.Lacks(Needs...) {
-		for i := range list {
-			list[i].State = issue.Unchecked
-			list[i].Findings = nil
-			list[i].finding = issue.Issue{}
-		}
-	}
-	return list
+	return unprinted
 }
 
 func downNodes(e observe.Evidence) map[string]bool {
@@ -76,6 +69,8 @@ type podTally struct {
 	// doctor has it as a problem of that pod.
 	obstacle issue.Issue
 	reported bool
+	// culprit is the pod whose own state is the obstacle, or nil.
+	culprit *corev1.Pod
 }
 
 func tallyPods(e observe.Evidence, w Workload, down map[string]bool) (t podTally) {
@@ -88,6 +83,7 @@ func tallyPods(e observe.Evidence, w Workload, down map[string]bool) (t podTally
 			t.obstacle = f
 			t.obstacle.Root = RootOf(e, p)
 			t.reported = true
+			t.culprit = p
 		case down[p.Spec.NodeName]:
 			lost := issue.Issue{Level: issue.Problem, Root: RootOf(e, p)}
 			lost.Text = observe.PodName(p) + " is on the unreachable node " + p.Spec.NodeName
@@ -99,8 +95,9 @@ func tallyPods(e observe.Evidence, w Workload, down map[string]bool) (t podTally
 		case podutil.IsPodReady(p):
 			t.serving++
 			t.shaky = t.shaky || hasJustRecovered(e, p)
-		case tooSlow:
-			t.hinder(f)
+		case tooSlow && t.obstacle.Level == "":
+			t.obstacle = f
+			t.culprit = p
 		}
 	}
 	if len(w.pods) == 0 { // the controller knows them if the evidence does not
@@ -115,80 +112,66 @@ func (t *podTally) hinder(f issue.Issue) {
 	}
 }
 
-func judgeWorkload(e observe.Evidence, w Workload, pods podTally) Judged {
-	v := newWorkloadVerdict(w.Kind, w)
-	v.Silenced = v.Silenced || slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return objects.Silenced(p) })
+// judgeWorkload returns an issue with the state of a workload. It has a text only for what no pod shows.
+func judgeWorkload(e observe.Evidence, w Workload, pods podTally) (f issue.Issue) {
 	look := suggest.Describe(strings.ToLower(w.Kind), w)
 	lacksPods := w.ready < w.Wanted && w.ready == w.created && len(w.pods) < int(w.Wanted) && !pods.stopping && observe.OverdueObject(e, w)
 	cause := pods.obstacle.Text
 	switch {
 	case w.failure != "" && observe.OverdueObject(e, w):
 		cause = "it cannot create pods"
-		v.finding = issue.NewProblem(issue.SubjectPods, w.String()+" cannot create pods", w.failure, look)
+		pods.culprit = nil
+		pods.obstacle.Root = ""
+		f = issue.NewProblem(issue.SubjectPods, w.String()+" cannot create pods", w.failure, look)
 	case cause == "" && lacksPods:
 		cause = "its controller has not created its pods"
-		v.finding = issue.NewWarning(issue.SubjectPods, fmt.Sprintf("%s has %d of %d pods", w, w.created, w.Wanted), "its controller has not created the others", look)
+		text := fmt.Sprintf("%s has %d of %d pods", w, w.created, w.Wanted)
+		f = issue.NewWarning(issue.SubjectPods, text, "its controller has not created the others", look)
 	case cause == "" && w.overdue != "":
 		cause = w.overdue
 	}
-
+	raise := func(code health.Code, text, lead, subject string) issue.Issue {
+		summary := cause
+		if pods.culprit != nil {
+			summary = subject + " " + symptomOf(e, pods.culprit)
+		}
+		return pods.explain(f, text, cause, look).On(issue.Workload, w.name()).Raise(code, health.Warning, lead+": "+summary, "kelp doctor")
+	}
+	f = f.On(issue.Workload, w.name())
 	hasEnded := w.Kind == "Pod" && w.pods[0].Status.Phase == corev1.PodFailed
 	isHindered := pods.obstacle.Level != "" || w.failure != ""
 	isStuck := w.rollingOut && isHindered
-	isReplaced := pods.serving >= int(w.Wanted) && !w.rollingOut && v.finding.Level == "" && w.overdue == ""
+	// Its other pods are on their way out, for example on a dead node.
+	isReplaced := pods.serving >= int(w.Wanted) && !w.rollingOut && f.Level == "" && w.overdue == ""
+	isComplete := cause == "" && w.ready >= max(w.Wanted, w.created)
+	works := isReplaced || isComplete
 	switch {
-	case isReplaced: // its other pods are on their way out, for example on a dead node
-	case cause == "" && w.ready >= max(w.Wanted, w.created):
-	case hasEnded: // nothing says that it should run
-		v.State = issue.Degraded
+	case works && !pods.shaky:
+		return f.Makes(issue.Ready, "")
+	case works, hasEnded: // the gate must not rely on a shaky one, and nothing says that an ended one should run
 	case cause == "":
-		v.State = issue.Starting
+		return f.Makes(issue.Starting, "")
 	case pods.serving == 0:
-		v.State = issue.Failing
-		v.Raise(issue.WorkloadDown, health.Warning, w.String()+" is down: "+plainCause(e, w, cause, "it"), "kelp doctor")
-		v.report(w.String()+" has no ready pod", cause, pods, look)
+		return raise(issue.WorkloadDown, w.String()+" has no ready pod", w.String()+" is down", "it").Makes(issue.Failing, "")
 	case isStuck || w.overdue != "":
-		v.State = issue.Degraded
 		text := "the rollout of " + w.String() + " is stuck"
-		v.Raise(issue.RolloutStuck, health.Warning, text+": "+plainCause(e, w, cause, "a pod"), "kelp doctor")
-		v.report(text, cause, pods, look)
+		return raise(issue.RolloutStuck, text, text, "a pod").Makes(issue.Degraded, "")
+	}
+	f.Summary = "not all of its pods work"
+	return f.Makes(issue.Degraded, "")
+}
+
+// explain returns the issue of a workload with an alert as a problem, unless a pod already has that problem.
+func (t podTally) explain(f issue.Issue, text, cause, next string) issue.Issue {
+	switch {
+	case t.reported:
+	case f.Level != "":
+		f.Level = issue.Problem
 	default:
-		v.State = issue.Degraded
+		f = issue.NewProblem(issue.SubjectPods, text, cause, next).Follows(t.obstacle.Needs...)
+		f.LogSources = t.obstacle.LogSources
+		f.Suspects = t.obstacle.Suspects
 	}
-	if len(v.Findings) > 0 && cause == pods.obstacle.Text {
-		v.Findings[0].Root = pods.obstacle.Root
-	}
-	if v.State == issue.Ready && pods.shaky { // the gate of upgrades must not rely on it
-		v.State = issue.Degraded
-	}
-	return v
-}
-
-// report gives the doctor a finding for an alert, unless there is one.
-func (v *Judged) report(text, cause string, pods podTally, next string) {
-	if pods.reported || v.finding.Level == issue.Problem {
-		return
-	}
-	if v.finding.Level == issue.Warning {
-		v.finding.Level = issue.Problem
-		return
-	}
-	v.finding = issue.NewProblem(issue.SubjectPods, text, cause, next).Follows(pods.obstacle.Needs...)
-	v.finding.LogSources = pods.obstacle.LogSources
-	v.finding.Suspects = pods.obstacle.Suspects
-}
-
-// checkWorkloads reports what no pod shows, such as pods that do not exist and Jobs that have failed.
-// The controllers in cannotCreate already have a finding.
-func checkWorkloads(e observe.Evidence, g *issue.Groups, cannotCreate []corev1.ObjectReference) {
-	for _, v := range Judge(e) {
-		hasEvent := slices.ContainsFunc(cannotCreate, func(o corev1.ObjectReference) bool {
-			hasItsName := o.Name == v.Name || strings.HasPrefix(o.Name, v.Name+"-")
-			return o.Namespace == v.Namespace && hasItsName
-		})
-		if v.finding.Level != "" && !hasEvent {
-			v.finding.Name = v.Kind + " " + v.Namespace + "/" + v.Name
-			g.Add(v.ID(), v.finding)
-		}
-	}
+	f.Root = t.obstacle.Root
+	return f
 }

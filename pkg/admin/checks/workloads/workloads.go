@@ -27,6 +27,8 @@ type Workload struct {
 // String returns the kind and the name for the text of a finding.
 func (w Workload) String() string { return w.Kind + " " + w.Namespace + "/" + w.Name }
 
+func (w Workload) name() objects.Name { return objects.NameOf(w.Kind, w) }
+
 // List returns the Deployments, StatefulSets and DaemonSets, without their pods.
 func List(c objects.Cluster) (list []Workload) {
 	for i := range c.Deployments {

@@ -86,7 +86,7 @@ func TestProblemInFrontOfReadyPodsNeedsNoRestore(t *testing.T) {
 	p.Status.Conditions[0].Status = corev1.ConditionTrue
 	s.expect(t, site, "last change: "+imageUpdate+undo)
 
-	ofPods := issue.Issue{Level: issue.Problem, Name: site, LogSources: []issue.LogSource{{Namespace: "shop", Pod: p.Name}}}
+	ofPods := issue.Issue{Level: issue.Problem, About: named(site), LogSources: []issue.LogSource{{Namespace: "shop", Pod: p.Name}}}
 	if next := AddToFindings(s.evidence(), []issue.Issue{ofPods})[0].Next; !strings.Contains(strings.Join(next, "\n"), "volume restore") {
 		t.Errorf("a site whose pods respond with errors lacks the backup: %q", next)
 	}

@@ -26,12 +26,18 @@ func AddToVerdicts(e observe.Evidence, list issue.Verdicts) {
 		if !HasAlert(v) {
 			continue
 		}
-		s := g.storyOf(g.nodes[nameOf(v)])
+		s := g.storyOf(g.nodes[v.Object()])
 		if len(s.changes) == 0 {
 			continue
 		}
-		f := &v.Findings[0]
-		f.Cause += "; " + g.forAlert(s)
+		first := slices.IndexFunc(v.Issues, hasAlert)
+		last := first
+		for i, f := range v.Issues {
+			if hasAlert(f) {
+				last = i
+			}
+		}
+		v.Issues[last].Summary += "; " + g.forAlert(s)
 		var advice []string
 		if back := g.wayBack(s.changes[0]); back != "" && len(back) <= maxAlertAdvice {
 			advice = append(advice, back)
@@ -43,7 +49,7 @@ func AddToVerdicts(e observe.Evidence, list issue.Verdicts) {
 			advice = append(advice, "the last backup before the update is from "+g.clockTime(backups[0].Time, inAlert))
 		}
 		if len(advice) > 0 { // an alert has no room for the other advice, which the doctor repeats
-			f.Next = append([]string{"kelp doctor"}, advice...)
+			v.Issues[first].Remedy = "kelp doctor; " + strings.Join(advice, "; ")
 		}
 	}
 }
@@ -51,12 +57,10 @@ func AddToVerdicts(e observe.Evidence, list issue.Verdicts) {
 // HasAlert reports whether a verdict is about a workload, a site or a Service, and raises an alert.
 func HasAlert(v issue.Verdict) bool {
 	isApplication := v.Category == issue.Workload || v.Category == issue.Site || v.Category == issue.Service
-	return isApplication && len(v.Findings) > 0 && v.Findings[0].Code != ""
+	return isApplication && slices.ContainsFunc(v.Issues, hasAlert)
 }
 
-func nameOf(v issue.Verdict) objects.Name {
-	return objects.Name{Kind: v.Kind, Namespace: v.Namespace, Name: v.Name}
-}
+func hasAlert(f issue.Issue) bool { return f.Alert != "" }
 
 // AddToFindings returns the findings of the doctor with the change before each failure, and the way back.
 //
@@ -94,8 +98,8 @@ func (g *graph) storyOfFinding(f issue.Issue) story {
 	if f.Level == issue.Good || f.Level == issue.Unknown {
 		return story{}
 	}
-	for _, name := range f.Objects() {
-		if s := g.storyOf(g.find(name)); len(s.changes) > 0 {
+	for _, name := range append([]objects.Name{f.About}, f.Others...) {
+		if s := g.storyOf(g.nodes[name]); len(s.changes) > 0 {
 			return s
 		}
 	}

@@ -109,7 +109,7 @@ func (s *shop) roll(d *appsv1.Deployment, age time.Duration, ready corev1.Condit
 			number++
 		}
 	}
-	set := appsv1.ReplicaSet{ObjectMeta: ownedBy(createdAt(fmt.Sprint(d.Name, "-", number), age), deployment, d.Name)}
+	set := appsv1.ReplicaSet{ObjectMeta: ownedBy(createdAt(fmt.Sprint(d.Name, "-", number), age), "Deployment", d.Name)}
 	set.Annotations = map[string]string{"deployment.kubernetes.io/revision": strconv.Itoa(number)}
 	set.Spec.Template = *d.Spec.Template.DeepCopy()
 	set.Spec.Template.Labels[appsv1.DefaultDeploymentUniqueLabelKey] = set.Name
@@ -164,7 +164,7 @@ func (s *shop) evidence() observe.Evidence {
 
 // diagnose returns what the doctor adds to a problem of an object.
 func (s *shop) diagnose(object string) string {
-	f := AddToFindings(s.evidence(), []issue.Issue{{Level: issue.Problem, Name: object}})[0]
+	f := AddToFindings(s.evidence(), []issue.Issue{{Level: issue.Problem, About: named(object)}})[0]
 	if f.Since == "" {
 		return strings.Join(f.Next, " → ")
 	}
@@ -183,4 +183,11 @@ func (s *shop) expectStart(t *testing.T, object, want string) {
 	if got := s.diagnose(object); !strings.HasPrefix(got, want) {
 		t.Errorf("%s:\n got %s\nwant %s…", object, got, want)
 	}
+}
+
+// named reads a name such as "Deployment shop/web".
+func named(text string) objects.Name {
+	kind, rest, _ := strings.Cut(text, " ")
+	namespace, name, _ := strings.Cut(rest, "/")
+	return objects.Name{Kind: kind, Namespace: namespace, Name: name}
 }

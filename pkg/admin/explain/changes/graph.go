@@ -2,7 +2,6 @@ package changes
 
 import (
 	"slices"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -80,13 +79,6 @@ func (g *graph) needs(n *node) []objects.Name {
 		}
 	}
 	return names
-}
-
-// find returns the node for a text of the form "Kind namespace/name", or nil.
-func (g *graph) find(text string) *node {
-	kind, rest, _ := strings.Cut(text, " ")
-	namespace, name, _ := strings.Cut(rest, "/")
-	return g.nodes[objects.Name{Kind: kind, Namespace: namespace, Name: name}]
 }
 
 // application returns an object with all that it depends on, the nearest first.

@@ -21,12 +21,12 @@ const (
 
 // Observe reads the History of the applications that have an alert. It sends no request if there is none.
 // If a request fails, the result omits its namespace, and no change is named there.
-func Observe(ctx context.Context, e observe.Evidence, client objects.Client, list issue.Verdicts) objects.History {
+func Observe(ctx context.Context, e observe.Evidence, list issue.Verdicts) objects.History {
 	var failing []objects.Name
 	var namespaces []string
 	for _, v := range list {
 		if HasAlert(v) {
-			failing = append(failing, nameOf(v))
+			failing = append(failing, v.Object())
 			namespaces = append(namespaces, v.Namespace)
 		}
 	}
@@ -40,7 +40,7 @@ func Observe(ctx context.Context, e observe.Evidence, client objects.Client, lis
 		if e.Cluster.History.Covers(namespaces[i]) {
 			continue
 		}
-		h, err := read(ctx, e, client, namespaces[i])
+		h, err := read(ctx, e, e.Client, namespaces[i])
 		if err != nil {
 			break
 		}

@@ -185,7 +185,7 @@ func TestWayBackLeadsToTheToolThatOwnsTheObject(t *testing.T) {
 			d.Annotations = map[string]string{"argocd.argoproj.io/tracking-id": "store:apps/Deployment:shop/web"}
 		},
 		"the manifest shop.yaml on main": func(s *shop, _ *appsv1.Deployment) {
-			status := apis.AddonStatus{Objects: []apis.AddonObject{{Kind: deployment, Namespace: "shop", Name: "web"}}}
+			status := apis.AddonStatus{Objects: []apis.AddonObject{{Kind: "Deployment", Namespace: "shop", Name: "web"}}}
 			s.Cluster.Addons = []apis.Addon{{Spec: apis.AddonSpec{File: "shop.yaml", Server: "main"}, Status: status}}
 		},
 	} {
@@ -329,15 +329,15 @@ func TestAlertShowsOnlyTheValuesOfImages(t *testing.T) {
 		t.Spec.Containers[0].Resources.Limits = corev1.ResourceList{"memory": resource.MustParse("1Mi")}
 	})
 	s.deletePod("web-1")
-	list := issue.Verdicts{{Category: issue.Workload, Kind: deployment, Namespace: "shop", Name: "web"}}
-	list[0].Raise(issue.WorkloadDown, health.Warning, "it is down", "kelp doctor")
+	down := issue.Has(issue.Workload, named(web), issue.Failing).Raise(issue.WorkloadDown, health.Warning, "it is down", "kelp doctor")
+	list := issue.Judge([]issue.Issue{down})
 	AddToVerdicts(s.evidence(), list)
-	alerts, _ := list.Alerts()
+	alerts := list.Alerts()
 	const cause = "it is down; since the update of Deployment shop/web at 11:56 UTC by kubectl-set," +
 		" which changed spec.containers[web].image from web:1 to web:2, added spec.containers[web].resources.limits.memory"
 	const remedy = "kelp doctor; go back: kelp kubectl -n shop rollout undo deployment/web --to-revision=1; the last backup before the update is from 11:49 UTC"
-	if alerts[0].Cause != cause || alerts[0].Remedy != remedy {
-		t.Errorf("got %s → %s", alerts[0].Cause, alerts[0].Remedy)
+	if alerts[0].Summary != cause || alerts[0].Remedy != remedy {
+		t.Errorf("got %s → %s", alerts[0].Summary, alerts[0].Remedy)
 	}
 	s.expectStart(t, web, "since: "+imageUpdate+", set spec.containers[web].resources.limits.memory to 1Mi →")
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
@@ -32,7 +33,7 @@ func (s *shop) bind(name string) {
 	s.Cluster.History.Roles = []rbacv1.Role{{ObjectMeta: installed("reader")}}
 	s.Cluster.History.Bindings = []rbacv1.RoleBinding{{
 		ObjectMeta: installed("reads"),
-		Subjects:   []rbacv1.Subject{{Kind: account, Name: name}},
+		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Name: name}},
 		RoleRef:    rbacv1.RoleRef{Kind: "Role", Name: "reader"},
 	}}
 }
@@ -153,7 +154,7 @@ func TestMissingSecretOfASiteIsNotBlamedOnAChangeBehindIt(t *testing.T) {
 	write(&s.settings.ObjectMeta, "kubectl-edit", 4*time.Minute, dataFields)
 	e := s.evidence()
 	e.Cluster.History.Settings[objects.Name{Kind: objects.Secret, Namespace: "shop", Name: "tls"}] = objects.Setting{Missing: true}
-	list := AddToFindings(e, []issue.Issue{{Level: issue.Warning, Name: site}})
+	list := AddToFindings(e, []issue.Issue{{Level: issue.Warning, About: named(site)}})
 	if len(list) != 2 || list[0].Since != "" {
 		t.Errorf("got %+v, want the change only as a note", list)
 	}
@@ -209,7 +210,8 @@ func TestWriteOfAControllerIsNoRemoval(t *testing.T) {
 		o.ResourceVersion = versionAt(5 * time.Minute)
 		c.change(&o)
 		g := newGraph(s.evidence())
-		n := g.add(c.kind, &o)
+		n := &node{Node: &references.Node{Object: &o, Name: objects.NameOf(c.kind, &o)}}
+		g.nodes[n.Name] = n
 		if _, _, got := newClock(g).unrecordedWrite(n); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
@@ -245,7 +247,7 @@ func TestChangeWithoutAFailureIsOnlyANoteForAShortTime(t *testing.T) {
 	if len(list) != 1 || list[0].Level != issue.Note || list[0].Changes[0].Kind != "Ingress" {
 		t.Errorf("got %+v, want a note about the Ingress", list)
 	}
-	if list := AddToFindings(s.evidence(), []issue.Issue{{Level: issue.Problem, Name: site}}); len(list) != 1 {
+	if list := AddToFindings(s.evidence(), []issue.Issue{{Level: issue.Problem, About: named(site)}}); len(list) != 1 {
 		t.Errorf("a note repeats the change of a problem: %+v", list)
 	}
 	s.Now = noon.Add(shortly)
@@ -255,9 +257,9 @@ func TestChangeWithoutAFailureIsOnlyANoteForAShortTime(t *testing.T) {
 }
 
 func TestNothingIsReadWhileAllWorks(t *testing.T) {
-	working := issue.Verdicts{{Category: issue.Workload, Kind: deployment, Namespace: "shop", Name: "web", State: issue.Ready}}
+	working := issue.Verdicts{{Category: issue.Workload, Kind: "Deployment", Namespace: "shop", Name: "web", State: issue.Ready}}
 	// This client has no connection, so a request would panic.
-	if h := Observe(t.Context(), newShop().evidence(), objects.Client{}, working); len(h.Namespaces) > 0 {
+	if h := Observe(t.Context(), newShop().evidence(), working); len(h.Namespaces) > 0 {
 		t.Errorf("read %v", h.Namespaces)
 	}
 }

@@ -43,7 +43,7 @@ const (
 // collect gathers the evidence that alerts use, and the figures. It asks for the requests of some minutes.
 // A machine that gives no answer has a gap.
 func (r *Recorder) collect(ctx context.Context, from, minute record.Minute) sample.Input {
-	in := sample.Input{Evidence: r.Alerts.Collect(ctx), Minute: minute, From: from}
+	in := sample.Input{Result: r.Alerts.Collect(ctx), Minute: minute, From: from}
 	c, err := objects.Connect(r.Config(), true)
 	if err != nil || in.API.Fault() != "" { // the evidence has this error, too
 		return in

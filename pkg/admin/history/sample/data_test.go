@@ -21,7 +21,7 @@ func dataEvents(inputs ...Input) (texts []string) {
 	var marks record.Marks
 	for _, in := range inputs {
 		line, _ := timeline.Resume([]record.Extract{{Last: 1, Marks: marks}}, true, in.Now)
-		r := new(Sampler).Take(in)
+		r := new(Sampler).take(in)
 		for _, e := range line.Observe(r.Facts, r.Complete, in.Now) {
 			if e.Type == period.EventData {
 				texts = append(texts, string(e.Severity)+" "+e.Name+" "+e.Text)

@@ -38,7 +38,7 @@ func downtimeOf(script string, isFirstTerm bool) string {
 			seen.Count(in.Now.Add(-10*time.Second), visits.Worked, 0)
 			in.Visits.Add(visits.Answer{Now: in.Now, Routes: map[string]visits.Log{site.Name: seen}}, in.Now)
 		}
-		r := s.Take(in)
+		r := s.take(in)
 		line.Observe(r.Facts, r.Complete, in.Now)
 		got.WriteString(markOf(r.Samples[0].Cells.Of(site)))
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
-	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
@@ -15,7 +15,7 @@ import (
 
 // Input is what the leader has collected. The maps lack the machines that gave no answer.
 type Input struct {
-	observe.Evidence
+	judge.Result
 	// Minute has just ended. From is the first minute that may lack a record.
 	Minute record.Minute
 	From   record.Minute

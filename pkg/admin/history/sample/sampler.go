@@ -10,7 +10,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
-	"github.com/kelp-project/kelp/pkg/admin/judge"
 )
 
 // Sampler remembers the counters of the previous observation.
@@ -46,20 +45,19 @@ type pod struct {
 
 // Take returns the meaning of an observation. Without the API, it has no samples: that time is a gap.
 func (s *Sampler) Take(in Input) Result {
-	in.Evidence = in.Indexed()
 	p := &pass{Input: in, before: *s, cells: record.Cells{}, things: map[record.Key]period.Thing{}, pods: map[onNode]pod{}}
 	p.after = Sampler{previous: in.Now, cpu: map[string]CPU{}, restarts: map[string]uint64{}}
 	p.Claims = map[string]string{}
 	p.firstNewPod = map[string]time.Time{}
 	p.firstStarts = map[record.Key]time.Time{}
-	list := judge.All(in.Evidence)
+	list := in.Verdicts
 	p.Present.Now = &period.Now{Time: in.Now.UTC(), Conclusion: list.Conclusion(), Well: list.Concerns() == ""}
 	if in.API.Fault() != "" { // a server that is cut off knows nothing about the others
 		p.addVerdicts(list.Of(issue.Cluster))
 		p.showBackups(s.backups)
 		return p.Result
 	}
-	p.Complete = len(in.Cluster.Errs) == 0 && in.Volumes.Err == "" && in.Machines.Err == ""
+	p.Complete = len(in.Cluster.Errs) == 0 && !in.Lacks("volumes", "machines")
 	p.findFirstStarts(list)
 	p.addVerdicts(list)
 	p.addSites()

@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/apis"
@@ -35,7 +36,7 @@ var (
 // cluster has a site, a pod and a volume on the node b, so many minutes after noon. No gateway runs.
 func cluster(minutes int) Input {
 	now := noon.Add(time.Duration(minutes) * time.Minute)
-	in := Input{Evidence: observe.Evidence{Now: now, Server: true}, Minute: record.MinuteOf(now) - 1, Visits: Visits{}}
+	in := Input{Result: judge.Result{Evidence: observe.Evidence{Now: now, Server: true}}, Minute: record.MinuteOf(now) - 1, Visits: Visits{}}
 	in.Machines.List = []observe.Machine{{Name: "a", Server: true}, {Name: "b"}}
 	in.Cluster.Websites = []objects.Website{{Report: routing.Report{Kind: "Ingress", Namespace: "shop", Name: "web"}}}
 	in.Cluster.Pods = []corev1.Pod{{
@@ -65,7 +66,7 @@ func TestNodeSpeaksOnlyForItsOwnPodsAndVolumes(t *testing.T) {
 			Parts: []disks.Part{{Kind: disks.Volumes, Name: "pv1", Bytes: 4096}, {Kind: disks.ContainerFiles, Name: "c1", Bytes: 9}},
 		}}
 		in.Meters = map[string][]disks.Reading{"a": readings, "b": readings}
-		r = s.Take(in)
+		r = s.take(in)
 	}
 	if c := r.Samples[0].Cells.Of(web); c.CPU != record.UnitsPerCore/2 || c.Memory != 1024 || c.Restarts != 1 {
 		t.Errorf("want half a core, 1 MiB and a restart: %+v", c)
@@ -79,7 +80,7 @@ func TestNodeSpeaksOnlyForItsOwnPodsAndVolumes(t *testing.T) {
 
 func TestVisitorsDecideBeforeTheVerdict(t *testing.T) {
 	in := cluster(0)
-	if c := new(Sampler).Take(in).Samples[0].Cells.Of(site); c.DownMillis != 60_000 {
+	if c := new(Sampler).take(in).Samples[0].Cells.Of(site); c.DownMillis != 60_000 {
 		t.Errorf("failing without visitors: %+v", c)
 	}
 	wrongClock := noon.Add(time.Hour)
@@ -87,7 +88,7 @@ func TestVisitorsDecideBeforeTheVerdict(t *testing.T) {
 	seen.Count(wrongClock.Add(-2*time.Minute), visits.Failed, 0)
 	seen.Count(wrongClock.Add(-time.Minute), visits.Worked, 0)
 	in.Visits.Add(visits.Answer{Now: wrongClock, Routes: map[string]visits.Log{site.Name: seen, "Ingress/made/up": seen}}, noon)
-	got := new(Sampler).Take(in).Samples
+	got := new(Sampler).take(in).Samples
 	if len(got) != 2 || !got[0].Late || len(got[0].Cells) != 1 || got[0].Cells.Of(site).Failures != 1 || got[1].Cells.Of(site).DownMillis != 0 {
 		t.Errorf("with visitors: %+v", got)
 	}
@@ -99,11 +100,11 @@ func TestFailedListKeepsTheKnownBackups(t *testing.T) {
 	failed := cluster(1)
 	failed.Cluster.Errs = map[string]string{"snapshots": "timeout"}
 	var s Sampler
-	if now := s.Take(failed).Present.Now; now != nil {
+	if now := s.take(failed).Present.Now; now != nil {
 		t.Errorf("before any list: %+v", now.Backups)
 	}
-	s.Take(listed)
-	if got := s.Take(failed).Present.Now.Backups; !got.LastSnapshot.Equal(noon) {
+	s.take(listed)
+	if got := s.take(failed).Present.Now.Backups; !got.LastSnapshot.Equal(noon) {
 		t.Errorf("after a list: %+v", got)
 	}
 }
@@ -116,7 +117,7 @@ func TestShareOfSilentGatewaysIsNotAvailable(t *testing.T) {
 	seen.Count(noon.Add(-2*time.Minute), visits.Failed, 0)
 	seen.Count(noon.Add(-time.Minute), visits.Worked, 0)
 	in.Visits.Add(visits.Answer{Now: noon, Routes: map[string]visits.Log{site.Name: seen}}, noon)
-	got := new(Sampler).Take(in).Samples
+	got := new(Sampler).take(in).Samples
 	for i, seconds := range []uint64{45, 60, 45} {
 		if c := got[i].Cells.Of(site); c.Seconds != seconds || c.Requests != 1 {
 			t.Errorf("minute %d is %+v", i, c)
@@ -137,12 +138,12 @@ func TestSilentGatewaysAreAGap(t *testing.T) {
 func TestMinuteWithoutAPIIsAGap(t *testing.T) {
 	in := cluster(0)
 	in.API.Err = "timeout"
-	if r := new(Sampler).Take(in); r.Samples != nil || r.Complete || len(r.Facts) != 1 || !strings.Contains(r.Facts[0].Text, "timeout") {
+	if r := new(Sampler).take(in); r.Samples != nil || r.Complete || len(r.Facts) != 1 || !strings.Contains(r.Facts[0].Text, "timeout") {
 		t.Errorf("got %+v", r)
 	}
 	var s Sampler
-	s.Take(cluster(-1))
-	if now := s.Take(in).Present.Now; now == nil || now.Well || len(now.Attention) != 1 {
+	s.take(cluster(-1))
+	if now := s.take(in).Present.Now; now == nil || now.Well || len(now.Attention) != 1 {
 		t.Errorf("the present does not name the fault: %+v", now)
 	}
 }
@@ -162,7 +163,7 @@ func TestChangesBecomeEventsWithoutTextOfContainers(t *testing.T) {
 		in.Machines.List[0].Report.Problems = []health.Problem{
 			{Code: health.DiskFilling, Object: "b:/data", Cause: "/data on b fills"}, {Code: health.VolumeFailedOver, Object: "shop/data", Cause: "has failed over"},
 		}[:2*minutes]
-		r = s.Take(in)
+		r = s.take(in)
 		events = append(events, line.Observe(r.Facts, r.Complete, in.Now)...)
 	}
 	text := fmt.Sprint(events, r.Present, *r.Present.Now)
@@ -175,13 +176,13 @@ func TestChangesBecomeEventsWithoutTextOfContainers(t *testing.T) {
 
 func TestRolloutHasTheTimeOfItsFirstPod(t *testing.T) {
 	var s Sampler
-	s.Take(cluster(0))
+	s.take(cluster(0))
 	in := cluster(1)
 	created := noon.Add(10 * time.Second)
 	in.Cluster.Pods[0].CreationTimestamp = metav1.NewTime(created)
 	in.Cluster.StatefulSets = []appsv1.StatefulSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}}
 	isDated := func(f timeline.Fact) bool { return f.Type == period.EventRollout && f.Time.Equal(created) }
-	if facts := s.Take(in).Facts; !slices.ContainsFunc(facts, isDated) {
+	if facts := s.take(in).Facts; !slices.ContainsFunc(facts, isDated) {
 		t.Errorf("got %v", facts)
 	}
 }
@@ -213,7 +214,7 @@ func TestCrashLoopHasItsCauseOnce(t *testing.T) {
 			status.State.Waiting = &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
 			status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 137, Reason: reason, Message: "hunter2", FinishedAt: metav1.NewTime(in.Now)}
 			in.Cluster.StatefulSets = []appsv1.StatefulSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}}
-			text += fmt.Sprint(line.Observe(new(Sampler).Take(in).Facts, true, in.Now))
+			text += fmt.Sprint(line.Observe(new(Sampler).take(in).Facts, true, in.Now))
 		}
 		if strings.Count(text, want) != 1 || strings.Contains(text, "hunter2") {
 			t.Errorf("want %q once, and nothing of the container: %s", want, text)
@@ -226,9 +227,9 @@ func TestFailedListLosesNoRestarts(t *testing.T) {
 	failed.Cluster.Pods = nil
 	failed.Cluster.Errs = map[string]string{"pods": "timeout"}
 	var s Sampler
-	s.Take(cluster(0))
-	s.Take(failed)
-	if got := s.Take(cluster(2)).Samples[0].Cells.Of(web).Restarts; got != 2 {
+	s.take(cluster(0))
+	s.take(failed)
+	if got := s.take(cluster(2)).Samples[0].Cells.Of(web).Restarts; got != 2 {
 		t.Errorf("%d restarts, want 2", got)
 	}
 }
@@ -247,4 +248,10 @@ func TestShareOfANewGatewayIsNotAvailableBeforeItsStart(t *testing.T) {
 			t.Errorf("%s after its start: %d seconds, want %d; of a failing site: %d", age, got, want, failing.Seconds)
 		}
 	}
+}
+
+// take judges the evidence of an input first, as the recorder does.
+func (s *Sampler) take(in Input) Result {
+	in.Result = judge.Of(in.Evidence)
+	return s.Take(in)
 }

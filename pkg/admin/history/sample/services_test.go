@@ -27,7 +27,7 @@ func TestVerdictOfAServiceDecidesAboutItsMinute(t *testing.T) {
 	} {
 		v := issue.Verdict{Category: issue.Service, Kind: "Service", Namespace: "home", Name: "broker", State: c.state, Redundant: c.redundant}
 		if c.state == issue.Failing {
-			v.Findings = []issue.Issue{{Level: issue.Warning, Cause: "Service home/broker refuses connections"}}
+			v.Issues = []issue.Issue{{Judgement: issue.Judgement{Summary: "Service home/broker refuses connections"}}}
 		}
 		p := pass{cells: record.Cells{}, things: map[record.Key]period.Thing{}}
 		p.Present.Now = new(period.Now)

@@ -5,14 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/sites"
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/admin/internal/wording"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
-	"github.com/kelp-project/kelp/pkg/health"
 )
 
 const maxConcerns = 100
@@ -34,12 +32,11 @@ func thingOf(v issue.Verdict) record.Key {
 }
 
 func (p *pass) addVerdicts(list issue.Verdicts) {
-	flaws := p.flawsOfSites(list)
 	for _, v := range list {
 		k := thingOf(v)
 		t := period.Thing{Name: k.Name, State: period.State(v.State)}
 		if v.State != issue.Ready && v.State != issue.Starting {
-			t.Cause = timeline.Text(cmp.Or(flaws[k.Name], causeOf(v)))
+			t.Cause = timeline.Text(causeOf(v))
 		}
 		if v.Category == issue.Site && v.State == issue.Ready && p.Slow[k.Name] != "" {
 			t.State = period.Slow
@@ -66,54 +63,29 @@ func (p *pass) addVerdicts(list issue.Verdicts) {
 	p.Present.Now.Attention = concerns[:min(len(concerns), maxConcerns)]
 }
 
-// flawsOfSites returns why sites are degraded, which their verdicts do not say.
-func (p *pass) flawsOfSites(list issue.Verdicts) map[string]string {
-	if !slices.ContainsFunc(list, func(v issue.Verdict) bool { return v.Category == issue.Site && v.State == issue.Degraded }) {
-		return nil
-	}
-	flaws := map[string]string{}
-	for _, s := range sites.Judge(p.Evidence) {
-		if s.State == issue.Degraded {
-			flaws[s.Verdict().ID()] = strings.Join(s.Problems, "\n")
-		}
-	}
-	return flaws
-}
-
-// causeOf returns why an object is not ready. It quotes nothing that a container wrote.
+// causeOf returns why an object is not ready.
 func causeOf(v issue.Verdict) string {
 	var causes []string
-	for _, f := range v.Findings {
-		ofPod := v.Category == issue.Workload && f.Code == ""
-		mayQuote := v.Kind == issue.KindApplications || ofPod
-		switch {
-		case mayQuote, f.Level == issue.Note:
-		case f.Reporter != "" && f.Code != "":
-			causes = append(causes, describeReport(f, v))
-		case f.Text == "", f.Code == health.DiskFilling:
-			causes = append(causes, f.Cause)
-		default:
-			causes = append(causes, f.Line())
+	for _, f := range v.Issues {
+		if f.State != issue.Degraded || v.Category != issue.Site || v.State != issue.Failing {
+			causes = append(causes, sentenceOf(f))
 		}
 	}
-	switch {
-	case len(causes) > 0:
-		return strings.Join(causes, "\n")
-	case v.State == issue.Unchecked:
+	if len(causes) == 0 && v.State == issue.Unchecked {
 		return "could not check " + cmp.Or(v.Summary, "it")
-	case v.Category == issue.Workload:
-		return "not all of its pods work"
 	}
-	return v.Summary
+	return cmp.Or(strings.Join(causes, "\n"), v.Summary)
 }
 
-// describeReport returns the sentence for a problem that a machine has reported.
-func describeReport(f issue.Issue, v issue.Verdict) string {
-	node := ""
-	if v.Category == issue.Machine {
-		node = v.Name
+// sentenceOf returns the summary of an issue. What a machine has reported gets the words of its alert.
+func sentenceOf(f issue.Issue) string {
+	switch {
+	case f.Reporter == "" || f.Code == "":
+		return f.Summary
+	case f.Category == issue.Machine:
+		return wording.Problem(f.Problem(), f.About.Name)
 	}
-	return wording.Problem(health.Problem{Code: f.Code, Object: f.Object, Component: f.Component, Cause: f.Cause}, node)
+	return wording.Problem(f.Problem(), "")
 }
 
 func severityOf(s period.State) period.Severity {
@@ -146,7 +118,7 @@ func (p *pass) factOf(v issue.Verdict, t period.Thing) timeline.Fact {
 		return f
 	}
 	codes := []string{string(t.State)}
-	for _, problem := range issue.Problems(v.Findings) {
+	for _, problem := range (issue.Verdicts{v}).Alerts() {
 		codes = append(codes, string(problem.Code))
 	}
 	slices.Sort(codes)

@@ -21,7 +21,7 @@ const maxCores = 4096
 
 func (p *pass) addWorkloads(list issue.Verdicts) {
 	for _, v := range list.Of(issue.Workload) {
-		p.Present.Workloads = append(p.Present.Workloads, period.Workload{Thing: p.things[thingOf(v)], System: v.System})
+		p.Present.Workloads = append(p.Present.Workloads, period.Workload{Thing: p.things[thingOf(v)], System: v.IsSystem()})
 	}
 	if p.Lacks("pods") { // the next list shows the restarts of this minute
 		maps.Copy(p.after.restarts, p.before.restarts)

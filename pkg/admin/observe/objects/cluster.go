@@ -42,7 +42,6 @@ type Cluster struct {
 	Certificates   []Certificate // for host names of the gateway
 	Routes         []RouteProblem
 	SiteSettings   []RouteProblem // also those without problems
-	SilencedRoutes []routing.Report
 	Websites       []Website
 	TLSSecrets     []SiteCertificate // of users
 	Services       []corev1.Service

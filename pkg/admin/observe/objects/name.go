@@ -36,3 +36,8 @@ func ControllerOf(o metav1.Object) metav1.OwnerReference {
 func Serves(s *corev1.Service, podLabels labels.Set) bool {
 	return len(s.Spec.Selector) > 0 && labels.ValidatedSetSelector(s.Spec.Selector).Matches(podLabels)
 }
+
+// NameOf returns the name of an object of a kind.
+func NameOf(kind string, o metav1.Object) Name {
+	return Name{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName()}
+}

@@ -65,9 +65,6 @@ func (c Client) readRoutes(ctx context.Context, all *Cluster) error {
 		}
 		all.OtherSites = append(all.OtherSites, list...)
 		for _, o := range list {
-			if Silenced(&o) {
-				all.SilencedRoutes = append(all.SilencedRoutes, routing.Report{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName()})
-			}
 			p := problemOfRoute(&o, gateways, unserved)
 			if len(p.Problems) > 0 {
 				p.Kind = kind

@@ -20,8 +20,8 @@ func (g *Graph) OwnerOf(p *corev1.Pod) objects.Name {
 		return objects.Name{Kind: "Pod", Namespace: p.Namespace, Name: p.Name}
 	}
 	controller := objects.Name{Kind: ref.Kind, Namespace: p.Namespace, Name: ref.Name}
-	if owner := g.nodes[controller]; owner != nil && owner.Name.Kind != "Pod" {
-		return owner.Name
+	if workload := g.WorkloadOf(controller); workload != controller {
+		return workload
 	}
 	// An agent cannot list ReplicaSets.
 	deployment, hasHash := strings.CutSuffix(ref.Name, "-"+p.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
@@ -78,4 +78,12 @@ func (g *Graph) withLabel(wanted podLabel) []*corev1.Pod {
 		}
 	}
 	return g.byLabel[wanted]
+}
+
+// WorkloadOf returns the Deployment of a ReplicaSet, the CronJob of a Job, or else the object itself.
+func (g *Graph) WorkloadOf(name objects.Name) objects.Name {
+	if owner := g.nodes[name]; owner != nil && owner.Name.Kind != "Pod" {
+		return owner.Name
+	}
+	return name
 }

@@ -1,11 +1,10 @@
-package doctor
+package backups
 
 import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kelp-project/kelp/pkg/admin/checks/backups"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/apis/names"
@@ -15,9 +14,9 @@ import (
 // subjectAlerts is the subject of the note about missing alerts.
 const subjectAlerts = "alerts"
 
-// checkUnattended says what a cluster with data lacks for the day on which its machine fails. These are only
+// CheckUnattended says what a cluster with data lacks for the day on which its machine fails. These are only
 // notes, because its owner may use other tools for both.
-func checkUnattended(e observe.Evidence) (list []issue.Issue) {
+func CheckUnattended(e observe.Evidence) (list []issue.Issue) {
 	hasData := slices.ContainsFunc(e.Cluster.Claims, func(c corev1.PersistentVolumeClaim) bool { return c.Status.Phase == corev1.ClaimBound })
 	if !e.Server {
 		return nil
@@ -28,7 +27,7 @@ func checkUnattended(e observe.Evidence) (list []issue.Issue) {
 			Next: []string{"set alerts.webhook and alerts.heartbeat in the configuration file"},
 		})
 	}
-	cause := backups.FindUnprotected(e).String()
+	cause := FindUnprotected(e).String()
 	if cause == "" {
 		return list
 	}
