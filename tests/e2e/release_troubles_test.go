@@ -4,13 +4,11 @@ package e2e
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
-	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
@@ -88,11 +86,16 @@ func tearBackup(t *testing.T, s *scenario.Server) {
 func awaitIncident(t *testing.T, s *scenario.Server, since time.Time, ended bool) {
 	t.Helper()
 	hasIncident := func(v period.View) bool {
-		incidents, _ := timeline.Fold(v.Events)
-		return slices.ContainsFunc(incidents, func(in *timeline.Incident) bool {
-			isFailure := strings.HasSuffix(in.Name, formatstest.CrashedDeployment) && in.Severity == period.Error
-			return isFailure && in.End.IsZero() != ended
-		})
+		hasFailed := false
+		for _, e := range v.Events { // all releases print these
+			if e.Type == period.EventVerdict && strings.HasSuffix(e.Name, formatstest.CrashedDeployment) {
+				hasFailed = hasFailed || e.Severity == period.Error
+				if hasFailed && (e.Severity != period.Error) == ended {
+					return true
+				}
+			}
+		}
+		return false
 	}
 	s.AwaitHistory(t, "the incident of the Deployment", hasIncident, "--since="+since.Format(time.RFC3339))
 }

@@ -15,9 +15,11 @@ func (v view) covers(a alert) bool {
 	if a.Source == fromMachine && v.wasRemoved(a.Node) {
 		return true
 	}
-	if v.awaitsSuccess(a) {
-		return false
-	}
+	return !v.awaitsSuccess(a) && v.hasLookedFor(a)
+}
+
+// hasLookedFor reports whether the check that finds the problem of an alert has had all its evidence.
+func (v view) hasLookedFor(a alert) bool {
 	switch a.Source {
 	case fromSurvey:
 		_, lost := v.problems[alert{Code: issue.NodeLost, Object: a.Object}.key()]
@@ -28,7 +30,7 @@ func (v view) covers(a alert) bool {
 		_, unwatched := v.problems[alert{Code: issue.CheckFailed, Object: a.Object}.key()]
 		return !v.newTerm && !unwatched && !v.survey.Has(issue.APIUnavailable) && v.hasChecked(v.leader(), a)
 	}
-	return v.hasChecked(a.Node, a)
+	return v.wasRemoved(a.Node) || v.hasChecked(a.Node, a)
 }
 
 func (v view) wasRemoved(machine string) bool {

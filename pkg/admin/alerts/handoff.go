@@ -1,11 +1,14 @@
 package alerts
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
+	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
 )
 
@@ -46,4 +49,17 @@ func (h *handoff) take(now time.Time) (_ observation, ok bool) {
 	h.pending = observation{}
 	h.lastPass = now
 	return o, isFresh
+}
+
+// Collect returns the verdicts from which alerts follow, and gives them a pass with it. It also works without a URL.
+func (s *Sender) Collect(ctx context.Context) judge.Result {
+	began := time.Now()
+	all := func(ctx context.Context, _ config.Config) observe.Machines { return s.askAll(ctx) }
+	e := judge.Collect(ctx, observe.Evidence{Scope: observe.ForDaemon, Config: s.Machine.Backups()}, observe.Options{Machines: all})
+	judged := judge.Assess(ctx, e)
+	h := s.handoff.Load()
+	if h != nil && ctx.Err() == nil {
+		h.offer(observation{self: s.Config.Node.Name, machines: e.Machines, survey: surveyOf(judged)}, began)
+	}
+	return judged
 }

@@ -38,6 +38,8 @@ type alert struct {
 	Component string `json:"component,omitempty"`
 	// Root is the same for the alerts with one cause. It is empty for most codes, and before format 7.
 	Root string `json:"root,omitempty"`
+	// Subject is what the history says about it. It is empty before format 8.
+	Subject subject `json:"subject,omitzero"`
 	// LastSnapshot is the newest successful one when an alert about the schedule started.
 	LastSnapshot time.Time `json:"lastSnapshot,omitzero"`
 

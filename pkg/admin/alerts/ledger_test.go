@@ -163,9 +163,9 @@ func TestNextLeaderContinuesWithoutIdleWrites(t *testing.T) {
 	var got []string
 	for _, term := range []string{"..", "ee", "eee", "..", ".."} {
 		s.ledger, s.timers, s.out = ledger{}, newTimers(), outbox{}
-		sender.share(t.Context(), s.ledger, nil)
+		sender.share(t.Context(), document, s.ledger, nil)
 		messages := s.play(term)
-		sender.share(t.Context(), s.ledger, nil)
+		sender.share(t.Context(), document, s.ledger, nil)
 		stored, err := state.Applied(t.Context(), sender.Documents, document)
 		if err != nil {
 			t.Fatal(err)

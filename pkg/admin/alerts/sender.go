@@ -128,7 +128,7 @@ func (s *Sender) Run(ctx context.Context) error {
 		settings, _, _ := s.settings.Peek()
 		_ = out.deliver(ctx, s.Config.Node.Name, newReceiver(settings), alerts, now) // tend returns its error
 		unshared.save(ctx, alerts, own)
-		s.share(ctx, alerts, own)
+		s.share(ctx, document, alerts, own)
 		err := s.tend(ctx, &hook, &out, alerts, now)
 		warn(ctx, webhookFailed, err)
 		s.revisit(ctx, alerts, v)
@@ -158,15 +158,15 @@ func (s *Sender) observe(ctx context.Context, ofHistory *handoff) (_ view, acts 
 // still takes itself for the leader, and would repeat alerts that another one has ended.
 func (s *Sender) catchUp(ctx context.Context, alerts ledger, own opinions, insist bool) (isCurrent bool) {
 	try := func(ctx context.Context) (bool, error) {
-		isCurrent = s.share(ctx, alerts, own)
+		isCurrent = s.share(ctx, document, alerts, own)
 		return isCurrent || !insist, nil
 	}
 	_ = wait.PollUntilContextTimeout(ctx, time.Second, catchUpTimeout, true, try) // a server without a quorum sends, too
 	return isCurrent
 }
 
-// share merges the ledger with its copy in the cluster state. It writes only if they differ.
-func (s *Sender) share(ctx context.Context, alerts ledger, own opinions) (succeeded bool) {
+// share merges a ledger with its copy in the cluster state. It writes only if they differ.
+func (s *Sender) share(ctx context.Context, document string, alerts ledger, own opinions) (succeeded bool) {
 	ctx, cancel := context.WithTimeout(ctx, shareTimeout)
 	defer cancel()
 	stored, err := state.Get[ledger](ctx, s.Documents, document)

@@ -92,6 +92,7 @@ func (v view) add(issues []issue.Issue, leaderComponents []string) {
 			a.Remedy = strings.TrimSuffix("kelp doctor; "+a.Remedy, "; ")
 		}
 		a.Root = shortRoot(f.Root)
+		a.Subject = subjectOf(f)
 		if isOfSchedule(a.Code) {
 			a.LastSnapshot = v.survey.LastSnapshot.UTC()
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/admin/checks/storage"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 )
@@ -13,12 +14,12 @@ func TestEachMissingImageIsNamed(t *testing.T) {
 	t.Parallel()
 	full, off := imagestore.Absence{Server: "b", Reason: "not enough disk space"}, imagestore.Absence{Server: "c", Unreachable: true}
 	var got []string
-	for _, f := range storage.CheckImages(observe.Evidence{Images: observe.Images{List: []imagestore.Status{
+	for _, f := range issue.Group(storage.CheckImages(observe.Evidence{Images: observe.Images{List: []imagestore.Status{
 		{Name: "lost:1", Missing: []imagestore.Absence{{Server: "a"}}},
 		{Name: "lost:2", Missing: []imagestore.Absence{{Server: "a"}, off}},
 		{Name: "shop:1", Servers: []string{"a"}, Missing: []imagestore.Absence{full, off}},
 		{Name: "shop:2", Servers: []string{"a"}, Missing: []imagestore.Absence{full, off}},
-	}}}) {
+	}}})) {
 		got = append(got, string(f.Level)+": "+f.Text)
 	}
 	want := []string{

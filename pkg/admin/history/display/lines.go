@@ -101,7 +101,7 @@ func (n narrator) attention() (list []Statement) {
 	}
 	for _, c := range n.Now.Attention {
 		isTold := slices.ContainsFunc(n.Now.Attention, func(effect period.Concern) bool {
-			return effect.Severity == period.Error && timeline.Blames(effect.Kind, effect.Text, c.Kind, c.Name)
+			return effect.Severity == period.Error && effect.CausedBy != "" && effect.CausedBy == c.Name
 		})
 		if isTold {
 			continue
@@ -116,13 +116,13 @@ func (n narrator) attention() (list []Statement) {
 
 // timeline returns the incidents and the other events, the oldest first.
 func (n narrator) timeline() []Entry {
-	incidents, others := timeline.Fold(n.Events)
+	incidents, others := timeline.Tell(n.View)
 	list := n.events(others)
 	for _, in := range incidents {
-		e := Entry{Statement: n.describe(in.Kind, in.Name, in.State, in.Cause()), Time: in.Start, Type: Incident, End: in.End}
+		e := Entry{Statement: n.describe(in.Kind, in.Name, in.State, in.Summary), Time: in.Start, Type: Incident, End: in.End}
 		e.Severity = in.Severity
 		e.Ongoing = in.End.IsZero() && n.needsAttention(in.Kind, in.Name)
-		e.Text = strings.Join(append([]string{e.Text}, in.Crashes...), "; ")
+		e.Text = strings.Join(append([]string{e.Text}, in.Details...), "; ")
 		if in.Returns > 0 {
 			e.Text += fmt.Sprintf(" (%d times)", in.Returns+1)
 		}
@@ -156,10 +156,7 @@ func (n narrator) events(events []period.Event) (list []Entry) {
 }
 
 func typeOf(e period.Event) period.EventType {
-	switch {
-	case e.Type == period.EventReboot && (e.Text == timeline.Started || e.Text == timeline.Resumed):
-		return period.EventStart
-	case e.Type == period.EventVerdict:
+	if e.Type == period.EventVerdict || e.Type == period.EventCrash {
 		return stateChange
 	}
 	return e.Type

@@ -57,6 +57,7 @@ func (source Source) Zoomed(ctx context.Context, q period.Query) (period.View, e
 	} else {
 		zoomed.Gaps = append([]period.Span{gap}, zoomed.Gaps...)
 	}
+	zoomed.Incidents = whole.Incidents
 	zoomed.Events = whole.Events
 	zoomed.OmittedEvents = whole.OmittedEvents
 	return zoomed, nil

@@ -33,6 +33,8 @@ type View struct {
 	Nodes     []Node     `json:"nodes,omitempty"`
 	Claims    []Claim    `json:"claims,omitempty"`
 
+	// Incidents began or ended in the period. Events has their starts and ends, too.
+	Incidents []Incident `json:"incidents,omitempty"`
 	// Events is the timeline, oldest first. OmittedEvents counts those that did not fit.
 	Events        []Event `json:"events,omitempty"`
 	OmittedEvents int     `json:"omittedEvents,omitempty"`
@@ -76,6 +78,8 @@ type Concern struct {
 	Severity Severity `json:"severity"`
 	Text     string   `json:"text"`
 	Remedy   string   `json:"remedy,omitempty"`
+	// CausedBy is the name of the workload or the Service whose failure the text names.
+	CausedBy string `json:"causedBy,omitempty"`
 }
 
 // Backups is the state of the snapshots. Each Claim has the time of its own backup.
@@ -103,6 +107,7 @@ type EventType string
 const (
 	EventVerdict  EventType = "verdict"
 	EventAlert    EventType = "alert"
+	EventCrash    EventType = "crash" // of a container
 	EventRollout  EventType = "rollout"
 	EventBackup   EventType = "backup"
 	EventFailover EventType = "failover" // of a claim, or a change of the leader

@@ -41,8 +41,12 @@ func Broken(q period.Query) period.View {
 	v.Events = append(v.Events,
 		period.Event{Time: v.Time(v.Points / 3), Type: period.EventReboot, Kind: period.KindNode, Name: "server-1", Severity: period.Warning, Text: "rebooted"},
 		period.Event{Time: v.Time(v.Points / 2), Type: period.EventRollout, Kind: period.KindWorkload, Name: "Deployment/shop/web", Severity: period.Info, Text: "revision 3"},
-		period.Event{Time: v.Time(start - 1), Type: period.EventRollout, Kind: period.KindWorkload, Name: "Deployment/wiki/web", Severity: period.Info, Text: "revision 7"},
-		period.Event{Time: v.Time(start), Type: period.EventVerdict, Kind: period.KindSite, Name: down.Name, Severity: period.Error, Text: "failing: " + down.Cause})
+		period.Event{Time: v.Time(start - 1), Type: period.EventRollout, Kind: period.KindWorkload, Name: "Deployment/wiki/web", Severity: period.Info, Text: "revision 7"})
+	outage := period.Incident{Type: period.EventVerdict, Kind: period.KindSite, Name: down.Name, Severity: period.Error, State: period.Failing}
+	outage.Start = v.Time(start)
+	outage.Summary = down.Cause
+	v.Incidents = []period.Incident{outage}
+	v.Events = append(v.Events, outage.Events()...)
 	slices.SortStableFunc(v.Events, func(a, b period.Event) int { return a.Time.Compare(b.Time) })
 	addGap(&v, v.Points/4, v.Points/3)
 	return v

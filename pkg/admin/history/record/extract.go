@@ -63,16 +63,17 @@ type Selection struct {
 	Coarse bool   `json:"coarse,omitempty"`
 	// Kinds selects the things. It is empty for all.
 	Kinds []period.Kind `json:"kinds,omitempty"`
-	// View also selects Events, Marks and Present. Resume selects only Marks and Last.
+	// View also selects Events, Incidents, Marks and Present. Resume selects only Marks and Last.
 	View   bool `json:"view,omitempty"`
 	Resume bool `json:"resume,omitempty"`
 }
 
 // Extract is the answer of one server to a Selection.
 type Extract struct {
-	Things map[uint64]Key `json:"things,omitempty"`
-	Frames []Frame        `json:"frames,omitempty"`
-	Events []period.Event `json:"events,omitempty"`
+	Things    map[uint64]Key    `json:"things,omitempty"`
+	Frames    []Frame           `json:"frames,omitempty"`
+	Events    []period.Event    `json:"events,omitempty"`
+	Incidents []period.Incident `json:"incidents,omitempty"`
 	// Present has Now and the things without their series. Only the leader has it.
 	Present *period.View `json:"present,omitempty"`
 	Marks   Marks        `json:"marks,omitempty"`

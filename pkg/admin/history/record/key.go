@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 // The kinds that views show as parts of a node.
@@ -75,4 +77,21 @@ func Beyond(weights map[Key]float64) (list []Key) {
 		}
 	}
 	return list
+}
+
+// KeyOf returns the key of an object with a verdict. Its kind is empty if the object has no series.
+func KeyOf(category issue.Category, o objects.Name) Key {
+	switch {
+	case category == issue.Site:
+		return Key{period.KindSite, o.ID()}
+	case category == issue.Service:
+		return Key{period.KindService, o.ID()}
+	case category == issue.Workload:
+		return Key{period.KindWorkload, o.ID()}
+	case category == issue.Machine:
+		return Key{period.KindNode, o.Name}
+	case o.Kind == "PersistentVolumeClaim":
+		return Key{period.KindClaim, o.Namespace + "/" + o.Name}
+	}
+	return Key{Name: o.ID()}
 }

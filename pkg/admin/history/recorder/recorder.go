@@ -76,6 +76,7 @@ type term struct {
 	sampler   sample.Sampler
 	analyst   trend.Analyst
 	timeline  *timeline.Timeline
+	incidents *alerts.Incidents
 	last      record.Minute // that a server has recorded
 	unwritten []period.Event
 	slow      map[string]string
@@ -86,7 +87,7 @@ func (r *Recorder) run(ctx context.Context) error {
 	defer r.close(ctx)
 	defer health.Forget(ctx)
 	defer r.present.Store(nil)
-	t := &term{Recorder: r, began: time.Now(), analyst: trend.Analyst{Source: r.readAll}}
+	t := &term{Recorder: r, began: time.Now(), incidents: r.Alerts.Incidents(), analyst: trend.Analyst{Source: r.readAll}}
 	poll.Pause(ctx, settleTime)
 	t.resume(ctx)
 	poll.Pause(ctx, untilDue(time.Now()))
@@ -109,12 +110,12 @@ func (t *term) resume(ctx context.Context) {
 	}
 	extracts, missing := t.readAll(ctx, record.Selection{Resume: true})
 	t.timeline, t.last = timeline.Resume(extracts, len(missing) == 0, time.Now())
-	e := period.Event{Time: t.began, Type: period.EventStart, Kind: period.KindNode, Name: t.Config().Node.Name, Severity: period.Info, Text: timeline.Started}
+	e := period.Event{Time: t.began, Type: period.EventStart, Kind: period.KindNode, Name: t.Config().Node.Name, Severity: period.Info, Text: "kelp has started"}
 	switch {
 	case t.wasOff.Swap(false): // what has happened meanwhile stays unrecorded
 		t.timeline, _ = timeline.Resume(nil, false, time.Now())
 		t.last = record.MinuteOf(t.began) - 1
-		e.Text = timeline.Resumed
+		e.Text = "records the history again"
 	case len(extracts)+len(missing) > 1:
 		e.Type = period.EventFailover
 		e.Text = "has become the leader"
@@ -130,15 +131,15 @@ func (t *term) pass(ctx context.Context) error {
 	in := t.collect(ctx, min(max(t.last+1, minute+1-visits.Kept), minute), minute)
 	in.Slow = t.slow
 	changesErr := t.addDataChanges(ctx, &in)
-	ofAlerts, alertsErr := t.Alerts.Recent(ctx)
 	if ctx.Err() != nil { // its failures say nothing about the cluster
 		return nil
 	}
 	result := t.sampler.Take(in)
-	isComplete := result.Complete && alertsErr == nil && changesErr == nil
-	events := t.timeline.Observe(append(result.Facts, alertFacts(ofAlerts)...), isComplete, in.Now)
+	isComplete := result.Complete && changesErr == nil
+	events := t.timeline.Observe(result.Facts, isComplete, in.Now)
 	t.unwritten = record.LimitEvents(slices.Concat(t.unwritten, events), maxUnwritten)
-	err := t.write(ctx, recordfile.Batch{Samples: result.Samples, Events: t.unwritten, Marks: t.timeline.Marks()})
+	incidents := t.incidents.Track(ctx, in.Result, result.Issues, result.States)
+	err := t.write(ctx, recordfile.Batch{Samples: result.Samples, Incidents: incidents, Events: t.unwritten, Marks: t.timeline.Marks()})
 	if err == nil {
 		t.unwritten = nil
 	}

@@ -19,14 +19,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 )
 
-// resumeWarnings continues the open alerts about disks, whose evidence can be on a server that is down.
+// resumeWarnings continues the open warnings about disks, whose evidence can be on a server that is down.
 func (t *term) resumeWarnings(ctx context.Context) {
 	t.warnings = map[string]health.Problem{}
-	list, _ := t.Alerts.Recent(ctx) // without them, the records decide
-	for _, a := range list {
-		if a.Code == health.DiskFilling && a.Node == "" && a.Ended.IsZero() {
-			t.warnings[a.Object] = health.Problem{Code: a.Code, Object: a.Object, Cause: a.Cause}
-		}
+	for _, p := range t.incidents.Open(ctx, health.DiskFilling) {
+		t.warnings[p.Object] = p
 	}
 	t.reportWarnings(ctx)
 }

@@ -4,10 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kelp-project/kelp/pkg/admin/alerts"
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/sample"
-	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/admin/history/trend"
 	"github.com/kelp-project/kelp/pkg/health"
 )
@@ -32,20 +30,5 @@ func TestWarningEndsOnlyOnEvidence(t *testing.T) {
 		if (len(got) == 1) != c.open {
 			t.Errorf("%s: %v", when, got)
 		}
-	}
-}
-
-func TestAlertIsTwoEventsAboutItsSubject(t *testing.T) {
-	now := time.Now()
-	line, _ := timeline.Resume(nil, true, now)
-	open := alerts.Entry{Code: health.DiskFilling, Object: "a:/data", Started: now.Add(-time.Hour)}
-	ended := open
-	ended.Ended = now.Add(-time.Minute)
-	var got []period.Event
-	for _, a := range []alerts.Entry{open, open, ended, ended} {
-		got = append(got, line.Observe(alertFacts([]alerts.Entry{a}), true, now)...)
-	}
-	if len(got) != 2 || got[0].Name != "a" || !got[0].Time.Equal(open.Started) || !got[1].Time.Equal(ended.Ended) {
-		t.Errorf("events: %+v", got)
 	}
 }

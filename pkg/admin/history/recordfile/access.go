@@ -15,7 +15,9 @@ import (
 type Batch struct {
 	Samples []record.Sample // Write sums up their smallest things in place
 	Events  []period.Event
-	Marks   record.Marks // nil leaves them as they are
+	// Incidents are added or updated.
+	Incidents []period.Incident
+	Marks     record.Marks // nil leaves them as they are
 }
 
 // Write adds a batch. If the file is damaged, it sets that aside and writes to a new one.
@@ -44,6 +46,9 @@ func (f *File) write(tx *sql.Tx, b Batch) error {
 			return err
 		}
 	}
+	if err := putIncidents(tx, b.Incidents); err != nil {
+		return err
+	}
 	return addEvents(tx, slices.Concat(f.notices, b.Events))
 }
 
@@ -71,6 +76,10 @@ func (f *File) read(tx *sql.Tx, s record.Selection, into *record.Extract) (err e
 	}
 	if s.View {
 		into.Marks, err = readMarks(tx)
+		if err != nil {
+			return err
+		}
+		into.Incidents, err = readIncidents(tx, s)
 		if err != nil {
 			return err
 		}

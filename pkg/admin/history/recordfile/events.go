@@ -27,21 +27,23 @@ func addEvents(tx *sql.Tx, events []period.Event) error {
 			return err
 		}
 	}
-	return limitEvents(tx)
+	return limitRows(tx, "events", maxEvents)
 }
 
-// limitEvents deletes the oldest events of the owners that have most, so that none displaces the others.
-func limitEvents(tx *sql.Tx) error {
+// limitRows deletes the oldest rows of the owners that have most, so that none displaces the others.
+func limitRows(tx *sql.Tx, table string, most int) error {
 	for {
 		var count int
-		if err := tx.QueryRow("SELECT count(*) FROM events").Scan(&count); err != nil || count <= maxEvents {
+		if err := tx.QueryRow("SELECT count(*) FROM " + table).Scan(&count); err != nil || count <= most {
 			return err
 		}
 		var owner string
-		if err := tx.QueryRow("SELECT owner, count(*) AS n FROM events GROUP BY owner ORDER BY n DESC, min(id) LIMIT 1").Scan(&owner, &count); err != nil {
+		largest := "SELECT owner, count(*) AS n FROM " + table + " GROUP BY owner ORDER BY n DESC, min(id) LIMIT 1"
+		if err := tx.QueryRow(largest).Scan(&owner, &count); err != nil {
 			return err
 		}
-		if _, err := tx.Exec("DELETE FROM events WHERE id IN (SELECT id FROM events WHERE CAST(owner AS TEXT) = ? ORDER BY id LIMIT ?)", owner, count/10+1); err != nil {
+		oldest := "SELECT id FROM " + table + " WHERE CAST(owner AS TEXT) = ? ORDER BY id LIMIT ?"
+		if _, err := tx.Exec("DELETE FROM "+table+" WHERE id IN ("+oldest+")", owner, count/10+1); err != nil {
 			return err
 		}
 	}

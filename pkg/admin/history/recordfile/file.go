@@ -157,6 +157,9 @@ func (f *File) open() error {
 	if err := f.prepare(); err != nil {
 		return err
 	}
+	if _, err := f.db.Exec(incidentsTable); err != nil {
+		return err
+	}
 	return f.things.load(f.db)
 }
 

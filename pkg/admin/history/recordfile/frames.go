@@ -106,8 +106,10 @@ func (f *File) fold(tx *sql.Tx, sum, last head) error {
 	if sum.id%eraSlack != 0 {
 		return nil
 	}
-	if _, err := tx.Exec("DELETE FROM events WHERE era < ?", sum.id-coarse.size); err != nil {
-		return err
+	for _, table := range []string{"events", "incidents"} {
+		if _, err := tx.Exec("DELETE FROM "+table+" WHERE era < ?", sum.id-coarse.size); err != nil {
+			return err
+		}
 	}
 	return f.things.expire(tx, sum.id-coarse.size)
 }

@@ -21,12 +21,12 @@ func (p *pass) addCrashes(o pod) {
 		if last == nil || last.ExitCode == 0 || p.Now.Sub(last.FinishedAt.Time) > recentCrash {
 			continue
 		}
-		e := period.Event{Time: last.FinishedAt.Time, Type: period.EventVerdict, Kind: period.KindWorkload, Name: o.workload.Name, Severity: period.Warning}
+		e := period.Event{Time: last.FinishedAt.Time, Type: period.EventCrash, Kind: period.KindWorkload, Name: o.workload.Name, Severity: period.Warning}
 		switch {
 		case observe.EndedForMemory(last):
-			e.Text = timeline.CrashPrefix + c.Name + " was killed for lack of memory"
+			e.Text = "container " + c.Name + " was killed for lack of memory"
 		case last.Reason == "Error" && p.things[o.workload].State == period.Failing: // a reboot ends containers, too
-			e.Text = fmt.Sprintf("%s%s has exited with status %d", timeline.CrashPrefix, c.Name, last.ExitCode)
+			e.Text = fmt.Sprintf("container %s has exited with status %d", c.Name, last.ExitCode)
 		default:
 			continue
 		}

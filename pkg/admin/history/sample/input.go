@@ -6,6 +6,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 	"github.com/kelp-project/kelp/pkg/host/disks"
@@ -78,6 +79,9 @@ type CPU struct {
 type Result struct {
 	Samples []record.Sample
 	Facts   []timeline.Fact
+	// Issues are those that count as incidents. States has the state of each thing with a verdict, except for backups.
+	Issues []issue.Issue
+	States map[record.Key]period.State
 	// Complete is set if a missing fact no longer exists.
 	Complete bool
 	Present  period.View

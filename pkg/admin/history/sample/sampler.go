@@ -47,6 +47,7 @@ type pod struct {
 func (s *Sampler) Take(in Input) Result {
 	p := &pass{Input: in, before: *s, cells: record.Cells{}, things: map[record.Key]period.Thing{}, pods: map[onNode]pod{}}
 	p.after = Sampler{previous: in.Now, cpu: map[string]CPU{}, restarts: map[string]uint64{}}
+	p.States = map[record.Key]period.State{}
 	p.Claims = map[string]string{}
 	p.firstNewPod = map[string]time.Time{}
 	p.firstStarts = map[record.Key]time.Time{}

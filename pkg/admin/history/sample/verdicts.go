@@ -5,30 +5,21 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kelp-project/kelp/pkg/admin/checks/nodes"
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
 	"github.com/kelp-project/kelp/pkg/admin/internal/wording"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/judge"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 )
 
 const maxConcerns = 100
 
 func thingOf(v issue.Verdict) record.Key {
-	switch {
-	case v.Category == issue.Site:
-		return keyOf(period.KindSite, v.ID())
-	case v.Category == issue.Service:
-		return keyOf(period.KindService, v.ID())
-	case v.Category == issue.Workload:
-		return keyOf(period.KindWorkload, v.ID())
-	case v.Category == issue.Machine:
-		return keyOf(period.KindNode, v.Name)
-	case v.Kind == "PersistentVolumeClaim":
-		return keyOf(period.KindClaim, v.Namespace+"/"+v.Name)
-	}
-	return keyOf("", v.Name)
+	k := record.KeyOf(v.Category, v.Object())
+	return keyOf(k.Kind, k.Name)
 }
 
 func (p *pass) addVerdicts(list issue.Verdicts) {
@@ -49,13 +40,16 @@ func (p *pass) addVerdicts(list issue.Verdicts) {
 		isOutOfSight := v.Category == issue.Service && v.State == issue.Unchecked // as in a sandbox
 		if t.Cause != "" && !v.Redundant && !isOutOfSight {
 			c := period.Concern{Kind: k.Kind, Name: k.Name, Severity: severityOf(t.State), Text: t.Cause, Remedy: "kelp doctor"}
+			for _, f := range v.Issues {
+				c.CausedBy = cmp.Or(c.CausedBy, f.CausedBy.ID())
+			}
 			if t.State == period.Slow { // the doctor knows only the present
 				c.Remedy = ""
 			}
 			p.Present.Now.Attention = append(p.Present.Now.Attention, c)
 		}
-		if v.Kind != issue.KindApplications && v.Kind != "Upgrade" { // other facts say more
-			p.Facts = append(p.Facts, p.factOf(v, t))
+		if v.Kind != issue.KindApplications && v.Kind != nodes.KindUpgrade { // other facts say more
+			p.addIssues(v, t)
 		}
 	}
 	concerns := p.Present.Now.Attention
@@ -98,33 +92,30 @@ func severityOf(s period.State) period.Severity {
 	return period.Warning
 }
 
-// factOf returns a fact that changes with the state of an object, and with the kinds of its problems.
-func (p *pass) factOf(v issue.Verdict, t period.Thing) timeline.Fact {
-	f := timeline.Fact{Aspect: v.Kind, Notable: t.State != period.Ready}
-	f.Event = period.Event{Type: period.EventVerdict, Kind: thingOf(v).Kind, Name: t.Name, Severity: severityOf(t.State)}
-	f.Text = timeline.StateText(t.State, t.Cause)
-	if v.Category == issue.Backup {
-		f.Type = period.EventBackup
-		f.Text = cmp.Or(t.Cause, timeline.BackupsWork)
-	}
+// addIssues adds those of a verdict that count as incidents. A first start is none, and neither is what was not checked.
+func (p *pass) addIssues(v issue.Verdict, t period.Thing) {
+	k := thingOf(v)
+	state := p.recordedState(k, t.State)
 	m, _ := p.Machines.Named(v.Name)
 	patience := observe.SettleTime
 	if len(m.Report.Pending) > 0 { // components take minutes to start on a busy machine
 		patience *= 5
 	}
-	justStarted := v.Category == issue.Machine && m.Report.Uptime > 0 && m.Report.Uptime < patience
-	unchecked := t.State == period.Unknown && v.Kind != "API"
-	if p.recordedState(thingOf(v), t.State) == period.Starting || unchecked || justStarted {
-		return f
+	if v.Category == issue.Machine && m.Report.Uptime > 0 && m.Report.Uptime < patience {
+		state = period.Starting
 	}
-	codes := []string{string(t.State)}
-	for _, problem := range (issue.Verdicts{v}).Alerts() {
-		codes = append(codes, string(problem.Code))
+	if v.Category != issue.Backup {
+		p.States[k] = state
 	}
-	slices.Sort(codes)
-	f.Value = strings.Join(slices.Compact(codes), " ")
-	if f.Notable {
-		f.Gone = timeline.Resolved
+	if state == period.Slow {
+		slow := issue.Issue{Object: v.ID() + " slow", Judgement: issue.Judgement{Summary: t.Cause}}
+		v.Issues = []issue.Issue{slow.On(v.Category, v.Object()).Makes(issue.State(period.Slow), "")}
 	}
-	return f
+	for _, f := range v.Issues {
+		wasChecked := f.State != issue.Unchecked || v.Kind == judge.KindAPI
+		if state != period.Starting && wasChecked {
+			f.Object = cmp.Or(f.Object, v.ID())
+			p.Issues = append(p.Issues, f)
+		}
+	}
 }

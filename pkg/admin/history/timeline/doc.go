@@ -1,2 +1,2 @@
-// Package timeline turns facts that have changed into events, and folds the events of a period into incidents.
+// Package timeline turns facts that have changed into events, and tells each incident of a period once.
 package timeline

@@ -16,9 +16,7 @@ import (
 const (
 	// maxMarks limits the marks that a file keeps.
 	maxMarks = 2000
-	// goneMark precedes the key of a fact in the mark that has the event for its end.
-	goneMark = "gone "
-	// lossMark is goneMark for a loss.
+	// lossMark precedes the key of a fact in the mark that has the event for its end.
 	lossMark = "loss "
 	// The limits of a name and a text in bytes.
 	maxName = 340
@@ -35,9 +33,7 @@ type Fact struct {
 	Value string
 	// Notable is set if it is an event even if the fact was not known before.
 	Notable bool
-	// Gone is the text of an event for when the fact no longer exists, or "".
-	Gone string
-	// Loss is like Gone, but the event is a warning.
+	// Loss is the text of a warning for when the fact no longer exists, or "".
 	Loss string
 	// CausedLoss replaces the Loss of the facts that are missing when this fact changes, or is "".
 	CausedLoss string
@@ -50,7 +46,7 @@ func (f Fact) key() string {
 // Timeline remembers the last value of each fact.
 type Timeline struct {
 	marks record.Marks
-	open  map[string]period.Event // for the end of each fact with a text in Gone or Loss
+	open  map[string]period.Event // for the end of each fact with a text in Loss
 }
 
 // Resume returns a timeline that continues from the newest extract, and the last recorded minute. If a
@@ -72,7 +68,7 @@ func Resume(extracts []record.Extract, complete bool, now time.Time) (*Timeline,
 func (t *Timeline) load(marks record.Marks) {
 	for key, value := range marks {
 		var e period.Event
-		fact := strings.TrimPrefix(strings.TrimPrefix(key, goneMark), lossMark)
+		fact := strings.TrimPrefix(key, lossMark)
 		if fact == key {
 			t.marks[key] = value
 		} else if json.Unmarshal([]byte(value), &e) == nil {
@@ -103,9 +99,6 @@ func (t *Timeline) Observe(facts []Fact, complete bool, now time.Time) (events [
 		}
 		t.marks[key] = value
 		delete(t.open, key)
-		if f.Gone != "" {
-			t.open[key] = period.Event{Type: f.Type, Kind: f.Kind, Name: f.Name, Text: f.Gone}
-		}
 		if f.Loss != "" {
 			t.open[key] = period.Event{Type: f.Type, Kind: f.Kind, Name: f.Name, Severity: period.Warning, Text: f.Loss}
 		}
@@ -123,7 +116,7 @@ func (t *Timeline) Observe(facts []Fact, complete bool, now time.Time) (events [
 // text back.
 func (t *Timeline) explainLosses(seen map[string]bool, text string) {
 	for key, e := range t.open {
-		if !seen[key] && e.Severity == period.Warning {
+		if !seen[key] {
 			e.Text = text
 			t.open[key] = e
 		}
@@ -166,11 +159,7 @@ func (t *Timeline) Marks() record.Marks {
 		kept[key] = t.marks[key]
 		if e, isOpen := t.open[key]; isOpen {
 			text, _ := json.Marshal(e) // only strings and the zero time
-			prefix := goneMark
-			if e.Severity == period.Warning {
-				prefix = lossMark
-			}
-			kept[prefix+key] = string(text)
+			kept[lossMark+key] = string(text)
 		}
 	}
 	return kept
@@ -181,6 +170,6 @@ func Name(name string) string { return printable.Shorten(printable.Line(name), m
 
 // Text is like Name for a message, and also removes what looks like a secret.
 func Text(text string) string {
-	text = strings.ReplaceAll(strings.TrimSpace(printable.Redact(text)), "\n", causeSeparator)
+	text = strings.ReplaceAll(strings.TrimSpace(printable.Redact(text)), "\n", "; ")
 	return printable.Shorten(printable.Line(text), maxText)
 }

@@ -15,7 +15,7 @@ func TestOnlyChangesAreEvents(t *testing.T) {
 	line, _ := Resume(nil, true, now)
 	var got []string
 	for _, value := range []string{"ready", "ready", "", "ready", "failing", "unlisted", "failing", "deleted", "ready"} {
-		facts := []Fact{{Event: period.Event{Text: value}, Value: value, Notable: value != "ready", Gone: "gone"}}
+		facts := []Fact{{Event: period.Event{Text: value}, Value: value, Notable: value != "ready", Loss: "gone"}}
 		if value == "unlisted" || value == "deleted" {
 			facts = nil
 		}
@@ -45,7 +45,7 @@ func TestDeletionIsAnEventAlsoAfterARestart(t *testing.T) {
 	host := Host("Ingress/shop/web", "shop.test")
 	var marks record.Marks
 	var got []string
-	for _, facts := range [][]Fact{{host, {Value: "failing", Gone: "gone"}}, nil, nil, {host}} {
+	for _, facts := range [][]Fact{{host, {Value: "failing", Loss: "gone"}}, nil, nil, {host}} {
 		line, _ := Resume([]record.Extract{{Last: 1, Marks: marks}}, true, now)
 		for _, e := range line.Observe(facts, true, now) {
 			got = append(got, fmt.Sprint(e.Name, " ", e.Text, " ", e.Time.Equal(now)))

@@ -53,7 +53,7 @@ func Build(ctx context.Context, source record.Source, q period.Query, now time.T
 	}
 	chosen := newChoice(q, present, extracts)
 	addThings(&v, table, present, chosen, dueSeconds(v, s.From, settled))
-	v.Events, v.OmittedEvents = eventsOf(extracts, chosen)
+	addTimeline(&v, extracts, chosen)
 	return v, nil
 }
 

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/kelp-project/kelp/pkg/admin/history/period"
 	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/history/timeline"
@@ -59,19 +61,49 @@ func (c choice) hasEvent(e period.Event) bool {
 	return k.Namespace() == "" || c.namespaces[k.Namespace()] || c.has(k)
 }
 
-// eventsOf merges the timelines. Several leaders can have recorded the same backup or alert.
-func eventsOf(extracts []record.Extract, c choice) (list []period.Event, omitted int) {
-	seen := map[period.Event]bool{}
+// addTimeline merges the timelines. Several leaders can have recorded the same backup or incident.
+func addTimeline(v *period.View, extracts []record.Extract, c choice) {
+	var all []period.Event
+	incidents := incidentsOf(extracts)
 	for _, extract := range extracts {
-		for _, e := range extract.Events {
-			e.Time = e.Time.UTC()
-			if !seen[e] && c.hasEvent(e) {
-				seen[e] = true
-				list = append(list, e)
-			}
+		all = append(all, extract.Events...)
+	}
+	for _, in := range incidents {
+		all = append(all, in.Events()...)
+	}
+	var list []period.Event
+	seen := map[period.Event]bool{}
+	for _, e := range all {
+		e.Time = e.Time.UTC()
+		if !seen[e] && c.hasEvent(e) {
+			seen[e] = true
+			list = append(list, e)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b period.Event) int { return a.Time.Compare(b.Time) })
-	kept := record.LimitEvents(list, maxEvents)
-	return kept, len(list) - len(kept)
+	v.Events = record.LimitEvents(list, maxEvents)
+	v.OmittedEvents = len(list) - len(v.Events)
+	kept := sets.New(v.Events...)
+	v.Incidents = slices.DeleteFunc(incidents, func(in period.Incident) bool { return !kept.HasAny(in.Events()...) })
+}
+
+// incidentsOf returns each incident once, the oldest first, with the first end that a server has recorded.
+func incidentsOf(extracts []record.Extract) (list []period.Incident) {
+	index := map[period.Incident]int{}
+	for _, extract := range extracts {
+		for _, in := range extract.Incidents {
+			key := period.Incident{Type: in.Type, Code: in.Code, Node: in.Node, Object: in.Object, Start: in.Start}
+			i, isKnown := index[key]
+			switch {
+			case !isKnown:
+				index[key] = len(list)
+				list = append(list, in)
+			case in.End.IsZero():
+			case list[i].End.IsZero(), in.End.Before(list[i].End):
+				list[i] = in
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(a, b period.Incident) int { return a.Start.Compare(b.Start) })
+	return list
 }
