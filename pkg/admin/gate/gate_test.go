@@ -16,7 +16,7 @@ import (
 func TestGateIgnoresServiceThatRefusesConnections(t *testing.T) {
 	t.Parallel()
 	meta := metav1.ObjectMeta{Namespace: "shop", Name: "broker", UID: "broker", Labels: map[string]string{"app": "broker"}}
-	e := observe.Evidence{Now: metav1.Now().Time, Sockets: map[types.UID]observe.PodSockets{"broker": {Seen: true}}}
+	e := observe.Evidence{Scope: observe.ForApplications, Server: true, Now: metav1.Now().Time, Sockets: map[types.UID]observe.PodSockets{"broker": {Seen: true}}}
 	e.Cluster.Pods = []corev1.Pod{{
 		ObjectMeta: meta,
 		Spec:       corev1.PodSpec{NodeName: "main"},

@@ -32,7 +32,7 @@ func TestGateConnectsToTCPPortsExceptThoseOfMySQL(t *testing.T) {
 		{Protocol: corev1.ProtocolTCP, Port: 3307, Name: "mariadb"},
 	}
 	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}}
-	e := observe.Evidence{Now: metav1.Now().Time}
+	e := observe.Evidence{Scope: observe.ForApplications, Server: true, Now: metav1.Now().Time}
 	e.Cluster.Pods = []corev1.Pod{pod}
 	e.Cluster.Services = []corev1.Service{service}
 	ports := portsOf(e, judge.Of(e).Verdicts)

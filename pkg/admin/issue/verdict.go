@@ -79,7 +79,12 @@ func Judge(issues []Issue) (list Verdicts) {
 		list[index[k]].add(f)
 	}
 	order := []Category{Machine, Site, Service, Workload, Claim, Backup, Address, Cluster}
-	slices.SortStableFunc(list, func(a, b Verdict) int { return slices.Index(order, a.Category) - slices.Index(order, b.Category) })
+	slices.SortStableFunc(list, func(a, b Verdict) int {
+		if a.Category == Backup && b.Category == Backup { // any server can have reported them first
+			return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+		}
+		return slices.Index(order, a.Category) - slices.Index(order, b.Category)
+	})
 	return list
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
@@ -18,16 +17,12 @@ type Images struct {
 	Err  string
 }
 
-func observeImages(ctx context.Context, cfg config.Config) Images {
+func readImages(ctx context.Context, e Evidence, found *Evidence) {
 	ctx, cancel := context.WithTimeout(ctx, imagesTimeout)
 	defer cancel()
-	list, err := imagestore.NewAdmin(cfg).List(ctx)
-	if err != nil && atomicfile.Exists(cfg.Paths().ImageStore) { // most clusters have no images to check
-		return Images{Err: err.Error()}
+	var err error
+	found.Images.List, err = imagestore.NewAdmin(e.Config).List(ctx)
+	if err != nil && atomicfile.Exists(e.Config.Paths().ImageStore) { // most clusters have no images to check
+		found.Images = Images{Err: err.Error()}
 	}
-	return Images{List: list}
-}
-
-func readImages(ctx context.Context, e Evidence, found *Evidence) {
-	found.Images = observeImages(ctx, e.Config)
 }

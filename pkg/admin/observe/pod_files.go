@@ -24,8 +24,8 @@ type PodFiles struct {
 	Errs map[string]string
 }
 
-// observePodFiles takes from a node only what it says about its own pods.
-func observePodFiles(ctx context.Context, e Evidence, client objects.Client) PodFiles {
+// readPodFiles takes from a node only what it says about its own pods.
+func readPodFiles(ctx context.Context, e Evidence, into *Evidence) {
 	byNode := map[string][]types.UID{}
 	for i := range e.Cluster.Pods {
 		p := &e.Cluster.Pods[i]
@@ -38,7 +38,7 @@ func observePodFiles(ctx context.Context, e Evidence, client objects.Client) Pod
 		}
 	}
 	found := PodFiles{Pods: map[types.UID]podfiles.Pod{}, Errs: map[string]string{}}
-	for _, a := range fanout.Ask(ctx, nodes, podFilesTimeout, client.PodInspector(e.Cluster.Nodes, int(e.Config.API.HTTPSPort))) {
+	for _, a := range fanout.Ask(ctx, nodes, podFilesTimeout, e.Client.PodInspector(e.Cluster.Nodes, int(e.Config.API.HTTPSPort))) {
 		if a.Err != nil {
 			found.Errs[a.Machine] = RequestCause(a.Err.Error())
 			continue
@@ -47,11 +47,7 @@ func observePodFiles(ctx context.Context, e Evidence, client objects.Client) Pod
 			found.Pods[pod] = a.Value[pod]
 		}
 	}
-	return found
-}
-
-func readPodFiles(ctx context.Context, e Evidence, found *Evidence) {
-	found.PodFiles = observePodFiles(ctx, e, e.Client)
+	into.PodFiles = found
 }
 
 // ForUser returns the evidence with the files of only those pods whose logs a user may read, because their

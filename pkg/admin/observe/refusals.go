@@ -28,19 +28,13 @@ type Refusals struct {
 	Errs map[string]string
 }
 
-// observeRefusals needs the configuration and the objects in e.
-func observeRefusals(ctx context.Context, e Evidence, client objects.Client) Refusals {
+func readRefusals(ctx context.Context, e Evidence, found *Evidence) {
 	var denied []denials.Denial
 	var running sync.WaitGroup
-	running.Go(func() { denied = observeDenials(ctx, e, client) })
-	found := observeRejections(ctx, e, client)
+	running.Go(func() { denied = observeDenials(ctx, e, e.Client) })
+	found.Refusals = observeRejections(ctx, e, e.Client)
 	running.Wait()
-	found.Denials = denied
-	return found
-}
-
-func readRefusals(ctx context.Context, e Evidence, found *Evidence) {
-	found.Refusals = observeRefusals(ctx, e, e.Client)
+	found.Refusals.Denials = denied
 }
 
 func observeDenials(ctx context.Context, e Evidence, client objects.Client) (list []denials.Denial) {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/imagestore"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
-	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/retention"
@@ -31,25 +30,21 @@ func (k Kept) WarnsOfFormerData(claim string) bool {
 	return slices.ContainsFunc(k.Recreated, func(formers []copies.Former) bool { return formers[0].Claim == claim })
 }
 
-func observeKept(ctx context.Context, cfg config.Config, now time.Time) (k Kept) {
+func readKept(ctx context.Context, e Evidence, found *Evidence) {
+	k := &found.Kept
 	ctx, cancel := context.WithTimeout(ctx, imagesTimeout)
 	defer cancel()
-	cluster, err := volumes.Open(cfg)
+	cluster, err := volumes.Open(e.Config)
 	if err != nil {
-		return k
+		return
 	}
 	defer cluster.Close()
-	documents := state.Open(cfg)
+	documents := state.Open(e.Config)
 	defer documents.Close()
 	var listing sync.WaitGroup
-	listing.Go(func() { k.UnusedImages, _ = imagestore.Unused(ctx, documents, cluster.Kube, now.Add(-UnusedAfter)) })
+	listing.Go(func() { k.UnusedImages, _ = imagestore.Unused(ctx, documents, cluster.Kube, e.Now.Add(-UnusedAfter)) })
 	judged, _ := retention.For(cluster).JudgeCopies(ctx, volumes.Search{OnlyTrash: true, Timeout: volumes.QuickTimeout})
 	listing.Wait()
 	k.Recreated = judged.Recreated()
 	k.Trash = judged.Trash().Entries
-	return k
-}
-
-func readKept(ctx context.Context, e Evidence, found *Evidence) {
-	found.Kept = observeKept(ctx, e.Config, e.Now)
 }

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/config"
 )
@@ -25,7 +26,7 @@ func TestServicesWithOtherAddressesThanRequestedAreOneFinding(t *testing.T) {
 		s.Status.Conditions = []metav1.Condition{{Type: "kelp.io/AddressRequestIgnored", Message: "the reason of servicelb"}}
 		e.Cluster.LoadBalancers = append(e.Cluster.LoadBalancers, s)
 	}
-	list := CheckServed(e)
+	list := issue.Group(CheckServed(e))
 	if len(list) != 1 {
 		t.Fatalf("got %+v, want one finding", list)
 	}
@@ -36,7 +37,7 @@ func TestServicesWithOtherAddressesThanRequestedAreOneFinding(t *testing.T) {
 		}
 	}
 	e.Config.Components.Disable = []string{"servicelb"}
-	if list := CheckServed(e); len(list) > 0 {
+	if list := issue.Group(CheckServed(e)); len(list) > 0 {
 		t.Errorf("with another load balancer: %+v", list)
 	}
 }

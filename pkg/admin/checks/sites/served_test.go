@@ -28,7 +28,7 @@ func TestLocalServiceWithoutAddressIsAnEffectOfItsCrashingPod(t *testing.T) {
 	e.Cluster.Pods = []corev1.Pod{pod}
 	e.Cluster.LoadBalancers = []corev1.Service{{ObjectMeta: meta, Spec: spec}}
 
-	roots := issue.Nest(append(CheckServed(e), workloads.Check(e)...))
+	roots := issue.Nest(issue.Group(append(CheckServed(e), workloads.Check(e)...)))
 	if len(roots) != 1 || len(roots[0].Effects) != 1 {
 		t.Fatalf("got %+v, want one finding with one effect", roots)
 	}

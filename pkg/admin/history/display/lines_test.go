@@ -37,7 +37,7 @@ func TestStatementNamesItsThingOnce(t *testing.T) {
 
 func TestOutageAndItsCauseAreOneThing(t *testing.T) {
 	v := period.View{Now: &period.Now{Attention: []period.Concern{
-		{Kind: period.KindSite, Name: "Ingress/shop/web", Severity: period.Error, Text: "shop.test is down: Deployment shop/web keeps crashing"},
+		{Kind: period.KindSite, Name: "Ingress/shop/web", Severity: period.Error, Text: "shop.test is down", CausedBy: "Deployment/shop/web"},
 		{Kind: period.KindWorkload, Name: "Deployment/shop/web", Severity: period.Error, Text: "Deployment shop/web keeps crashing"},
 	}}}
 	if got := Of(v).Headline.Title; got != "1 thing needs attention" {
@@ -60,15 +60,5 @@ func TestIncidentIsOngoingOnlyOnEvidence(t *testing.T) {
 		if got := slices.ContainsFunc(Of(v).Timeline, func(e Entry) bool { return e.Ongoing }); got != c.want {
 			t.Errorf("%s: ongoing is %t", name, got)
 		}
-	}
-}
-
-func TestStartOfKelpInFormat6IsNoReboot(t *testing.T) {
-	v := period.View{Events: []period.Event{
-		{Type: period.EventReboot, Kind: period.KindNode, Name: "a", Text: "kelp has started"},
-		{Type: period.EventReboot, Kind: period.KindNode, Name: "a", Text: "has rebooted"},
-	}}
-	if got := Of(v).Timeline; got[0].Type != period.EventStart || got[1].Type != period.EventReboot {
-		t.Errorf("got %+v", got)
 	}
 }

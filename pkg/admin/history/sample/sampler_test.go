@@ -138,7 +138,7 @@ func TestSilentGatewaysAreAGap(t *testing.T) {
 func TestMinuteWithoutAPIIsAGap(t *testing.T) {
 	in := cluster(0)
 	in.API.Err = "timeout"
-	if r := new(Sampler).take(in); r.Samples != nil || r.Complete || len(r.Facts) != 1 || !strings.Contains(r.Facts[0].Text, "timeout") {
+	if r := new(Sampler).take(in); r.Samples != nil || r.Complete || len(r.Issues) != 1 || !strings.Contains(r.Issues[0].Summary, "timeout") {
 		t.Errorf("got %+v", r)
 	}
 	var s Sampler
@@ -167,7 +167,10 @@ func TestChangesBecomeEventsWithoutTextOfContainers(t *testing.T) {
 		events = append(events, line.Observe(r.Facts, r.Complete, in.Now)...)
 	}
 	text := fmt.Sprint(events, r.Present, *r.Present.Now)
-	for _, want := range []string{"c info has rebooted", "c info now runs 2", "rollout of revision 2", "failover claim shop/data", "node b warning degraded: /data on b fills", web.Name + " error failing"} {
+	for _, f := range r.Issues {
+		text += fmt.Sprintln(f.About.ID(), "is", f.State, f.Summary)
+	}
+	for _, want := range []string{"c info has rebooted", "c info now runs 2", "rollout of revision 2", "failover claim shop/data", "b is degraded /data on b fills", web.Name + " is failing"} {
 		if strings.Count(text, want) != 1 || strings.Contains(text, "hunter2") {
 			t.Fatalf("want %q once, and nothing of the container: %s", want, text)
 		}

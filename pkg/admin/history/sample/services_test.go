@@ -30,6 +30,7 @@ func TestVerdictOfAServiceDecidesAboutItsMinute(t *testing.T) {
 			v.Issues = []issue.Issue{{Judgement: issue.Judgement{Summary: "Service home/broker refuses connections"}}}
 		}
 		p := pass{cells: record.Cells{}, things: map[record.Key]period.Thing{}}
+		p.States = map[record.Key]period.State{}
 		p.Present.Now = new(period.Now)
 		p.addVerdicts(issue.Verdicts{v})
 		p.addServices(issue.Verdicts{v})

@@ -8,12 +8,12 @@ import (
 func TestServicesAreFoundByTheirHostNames(t *testing.T) {
 	services := ServiceNames{{"Service", "shop", "db"}: true, {"Service", "data", "cache"}: true}
 	for text, want := range map[string]string{
-		"db":                                   "[{Service shop db}]",
-		"host = db:5432":                       "[{Service shop db}]",
-		"postgres://user:secret@db/orders":     "[{Service shop db}]",
-		"http://db.shop.svc.cluster.local./":   "[{Service shop db}]",
-		"db-0.db":                              "[{Service shop db}]",
-		"redis://cache-0.cache.data.svc:6379/": "[{Service data cache}]",
+		"db":                                   "[Service shop/db]",
+		"host = db:5432":                       "[Service shop/db]",
+		"postgres://user:secret@db/orders":     "[Service shop/db]",
+		"http://db.shop.svc.cluster.local./":   "[Service shop/db]",
+		"db-0.db":                              "[Service shop/db]",
+		"redis://cache-0.cache.data.svc:6379/": "[Service data/cache]",
 		"cache":                                "[]",
 		"/var/lib/db db.conf db_name mydb":     "[]",
 	} {
