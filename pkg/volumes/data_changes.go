@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
@@ -14,7 +15,10 @@ import (
 type DataChange struct {
 	ID    string
 	Claim string // namespace/name
-	Time  time.Time
+	// Began is when it was requested, which is before it stopped the pods. Time is its end.
+	Began, Time time.Time
+	// Action is restore, undelete, import or move. From is the node that a move has left.
+	Action, From string
 	// Text follows the name of the claim, and says where the data came from.
 	Text string
 	// Replaced is set if the claim had other data before.
@@ -50,8 +54,9 @@ func changesData(op operation.Operation) bool {
 
 func dataChangeOf(op operation.Operation) DataChange {
 	t := op.Transfer
-	c := DataChange{ID: op.ID, Claim: t.Claim, Time: op.Finished}
+	c := DataChange{ID: op.ID, Claim: t.Claim, Began: op.Submitted, Time: op.Finished, Action: strings.ToLower(string(op.Kind))}
 	if op.Kind == operation.Move {
+		c.From = t.Source
 		c.Text = fmt.Sprintf("was moved from node %s to node %s", t.Source, t.Target)
 		return c
 	}

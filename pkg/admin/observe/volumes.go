@@ -21,7 +21,9 @@ import (
 type Volumes struct {
 	List   []volumelist.Status
 	Unused []copies.Copy // that can have writes which the volumes lack
-	Err    string
+	// Changes are the recent restores, imports and moves.
+	Changes []volumes.DataChange
+	Err     string
 	// StandbysJudged has the time at which the leader last judged the standby copy of each claim.
 	StandbysJudged map[string]time.Time
 	// Running is the progress of a backup. Only the status reads it.
@@ -39,6 +41,9 @@ func observeVolumes(ctx context.Context, cfg config.Config, scope Scope) (v Volu
 	v.List, err = lister.List(ctx, cfg.Snapshots)
 	if err == nil {
 		v.StandbysJudged, err = standbysJudged(ctx, cluster, v.List)
+	}
+	if err == nil {
+		v.Changes, err = volumes.DataChanges(ctx, cluster.Documents)
 	}
 	switch {
 	case err != nil:

@@ -75,6 +75,8 @@ func (g *graph) wayBack(c change) string {
 	switch {
 	case c.action == restarted, c.action == stopped, c.action == undone:
 		return ""
+	case c.action == refilled:
+		return g.wayBackOfData(c)
 	case source != "" && c.action == unrecorded: // nothing says that its source has this change
 		return "go back: compare " + n.String() + " with " + source + ", and set the fields that it has lost"
 	case source != "" && !c.isByHand():

@@ -42,6 +42,8 @@ func (g *graph) describe(c change, to audience) string {
 		return "the update of " + c.object.String() + when + ", which " + what
 	case restarted:
 		return "the restart of " + c.object.String() + when + ", with the same pod template"
+	case refilled:
+		return describeData(c.data, when)
 	case created:
 		return "the creation of " + c.object.String() + when
 	case stopped:

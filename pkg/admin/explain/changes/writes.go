@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
+	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // slack is how far apart the records of one action can be. They have whole seconds, and controllers follow a
@@ -27,6 +28,7 @@ const (
 	undone         // an update was taken back after a short time
 	restarted
 	stopped    // scaled to 0
+	refilled   // kelp has changed the volume of a claim
 	unrecorded // managedFields do not show the write
 )
 
@@ -41,6 +43,7 @@ type change struct {
 	// managed are all fields of that manager. It has set at least one of them with this change.
 	managed []string
 	update  *update
+	data    *volumes.DataChange
 }
 
 // changesOf returns the last changes of an object that a person or a tool has made.
@@ -77,6 +80,7 @@ func (g *graph) findChanges(n *node) (list []change) {
 	if at := lastWrite(n, true); n.isStopped() && len(fieldowner.Of(n, "f:spec", "f:replicas")) == 0 {
 		list = append(list, change{object: n, action: stopped, at: at, latest: at})
 	}
+	list = append(list, g.changesOfData(n)...)
 	if from, to, found := g.clock.unrecordedWrite(n); found {
 		list = append(list, change{object: n, action: unrecorded, at: from, latest: to})
 	}

@@ -48,6 +48,7 @@ func (r *Recorder) collect(ctx context.Context, from, minute record.Minute) samp
 	if err != nil || in.API.Fault() != "" { // the evidence has this error, too
 		return in
 	}
+	in.Epoch, _ = fencing.Current(r.Config().Paths()) // kelp does not run without it
 	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
 	var running sync.WaitGroup
@@ -166,16 +167,4 @@ func (r *Recorder) measureLags(ctx context.Context, list []volumelist.Status) {
 	}
 	defer cluster.Close()
 	volumelist.For(cluster).MeasureLags(ctx, list)
-}
-
-// addDataChanges adds the restores of volumes and of the cluster to an input.
-func (r *Recorder) addDataChanges(ctx context.Context, in *sample.Input) (err error) {
-	if r.Documents == nil || in.API.Fault() != "" {
-		return nil
-	}
-	in.Epoch, _ = fencing.Current(r.Config().Paths()) // kelp does not run without it
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	in.DataChanges, err = volumes.DataChanges(ctx, r.Documents)
-	return err
 }

@@ -42,7 +42,7 @@ type Options struct {
 	Alerts  *alerts.Sender
 	Tunnels observe.Tunnels
 	Meter   *disks.Meter
-	// Documents has the state of updates, and the operations on volumes. It may be nil.
+	// Documents has the state of updates. It may be nil.
 	Documents *state.Store
 }
 
@@ -130,13 +130,11 @@ func (t *term) pass(ctx context.Context) error {
 	minute := record.MinuteOf(time.Now()) - 1
 	in := t.collect(ctx, min(max(t.last+1, minute+1-visits.Kept), minute), minute)
 	in.Slow = t.slow
-	changesErr := t.addDataChanges(ctx, &in)
 	if ctx.Err() != nil { // its failures say nothing about the cluster
 		return nil
 	}
 	result := t.sampler.Take(in)
-	isComplete := result.Complete && changesErr == nil
-	events := t.timeline.Observe(result.Facts, isComplete, in.Now)
+	events := t.timeline.Observe(result.Facts, result.Complete, in.Now)
 	t.unwritten = record.LimitEvents(slices.Concat(t.unwritten, events), maxUnwritten)
 	incidents := t.incidents.Track(ctx, in.Result, result.Issues, result.States)
 	err := t.write(ctx, recordfile.Batch{Samples: result.Samples, Incidents: incidents, Events: t.unwritten, Marks: t.timeline.Marks()})

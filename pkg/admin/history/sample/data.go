@@ -15,7 +15,7 @@ const missingAfterRestore = "is missing from the restored cluster, or was replac
 
 // addDataChanges adds the restores and moves of volumes, and a restore of the cluster.
 func (p *pass) addDataChanges() {
-	for _, c := range p.DataChanges {
+	for _, c := range p.Volumes.Changes {
 		e := period.Event{Time: c.Time, Type: period.EventData, Kind: period.KindClaim, Name: c.Claim, Text: c.Text}
 		if c.Replaced {
 			e.Severity = period.Warning

@@ -11,7 +11,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/visits"
 	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/host/fencing"
-	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
 // Input is what the leader has collected. The maps lack the machines that gave no answer.
@@ -24,9 +23,8 @@ type Input struct {
 	Usage  map[string]Summary         // by node
 	Meters map[string][]disks.Reading // by machine
 	Slow   map[string]string          // the causes by site
-	// DataChanges are the recent restores and moves of volumes, and Epoch is the last restore of the cluster.
-	DataChanges []volumes.DataChange
-	Epoch       fencing.Epoch
+	// Epoch is the last restore of the cluster.
+	Epoch fencing.Epoch
 	// SilentShare is the share of the gateway's pods whose requests are missing from Visits, from 0 to 1.
 	SilentShare float64
 }
