@@ -1,16 +1,33 @@
 package changes
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
 	"github.com/kelp-project/kelp/pkg/apis"
 )
 
-// sourceOf returns where Flux, Argo CD, the manifests directory or Helm takes an object from, or "". Such a
-// tool would apply a change again that is reverted only in the cluster.
+// sourceOf returns where an object comes from, or "". Its controller or its tool would apply a change again that is
+// reverted only in the object. The controller comes first, because it passes its own labels on.
 func (g *graph) sourceOf(n *node) string {
+	ref := objects.ControllerOf(n)
+	if ref.Kind == "" || ref.Kind == "Node" {
+		return g.toolOf(n)
+	}
+	name := objects.Name{Kind: ref.Kind, Namespace: n.Name.Namespace, Name: ref.Name}
+	if owner := g.nodes[name]; owner != nil && owner != n && objects.ControllerOf(owner).Kind == "" {
+		return cmp.Or(g.toolOf(owner), owner.String()+", which owns it")
+	}
+	return g.withManifest(name) + ", which owns it"
+}
+
+// toolOf returns where Flux, Argo CD, the manifests directory, Helm or another tool takes an object from, or "".
+func (g *graph) toolOf(n *node) string {
 	labels := n.GetLabels()
 	annotations := n.GetAnnotations()
 	application, _, _ := strings.Cut(annotations["argocd.argoproj.io/tracking-id"], ":")
@@ -27,6 +44,9 @@ func (g *graph) sourceOf(n *node) string {
 	case release != "":
 		return g.sourceOfRelease(annotations["meta.helm.sh/release-namespace"], release)
 	}
+	if tool := labels["app.kubernetes.io/managed-by"]; tool != "" && tool != "Helm" { // helm template installs no release
+		return cmp.Or(g.manifestOf(n.Name), "the source from which "+tool+" manages it")
+	}
 	return g.manifestOf(n.Name)
 }
 
@@ -35,11 +55,11 @@ func (g *graph) sourceOfRelease(namespace, release string) string {
 		if chart.Name != release || chart.ReleaseNamespace() != namespace {
 			continue
 		}
-		source := g.withManifest(objects.Name{Kind: "HelmChart", Namespace: chart.Namespace, Name: chart.Name})
+		source := g.withSource("HelmChart", &chart)
 		secrets := chart.Spec.ValuesSecrets
 		for _, config := range g.Cluster.ChartConfigs {
 			if config.Namespace == chart.Namespace && config.Name == chart.Name {
-				source += " or " + g.withManifest(objects.Name{Kind: apis.HelmChartConfigKind, Namespace: config.Namespace, Name: config.Name})
+				source += " or " + g.withSource(apis.HelmChartConfigKind, &config)
 				secrets = slices.Concat(secrets, config.Spec.ValuesSecrets)
 			}
 		}
@@ -49,6 +69,17 @@ func (g *graph) sourceOfRelease(namespace, release string) string {
 		return source
 	}
 	return "the Helm release " + namespace + "/" + release
+}
+
+// withSource names a HelmChart or its values, and where that comes from. It follows no release, which may be its own.
+func (g *graph) withSource(kind string, o metav1.Object) string {
+	n := &node{Node: &references.Node{Object: o, Name: objects.NameOf(kind, o)}}
+	if o.GetAnnotations()["meta.helm.sh/release-name"] == "" {
+		if source := g.sourceOf(n); source != "" {
+			return n.String() + " in " + source
+		}
+	}
+	return n.String()
 }
 
 // withManifest names an object, and its file if the manifests directory has it.
