@@ -276,12 +276,20 @@ func (c *compiler) attach(listeners []string) {
 	}
 }
 
+// AwaitsCertManager reports whether cert-manager fills the TLS Secrets of an Ingress.
+func AwaitsCertManager(in *networkingv1.Ingress) bool {
+	for name := range in.Annotations {
+		if strings.HasPrefix(name, "cert-manager.io/") {
+			return true
+		}
+	}
+	return false
+}
+
 // checkCertificates reports Secrets that are not certificates. cert-manager creates them later.
 func (c *compiler) checkCertificates() {
-	for name := range c.in.Annotations {
-		if strings.HasPrefix(name, "cert-manager.io/") {
-			return
-		}
+	if AwaitsCertManager(c.in) {
+		return
 	}
 	checked := map[string]bool{"": true}
 	for _, t := range c.in.Spec.TLS {

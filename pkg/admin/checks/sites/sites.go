@@ -122,6 +122,7 @@ func (x *backends) checkSite(w objects.Website) (outages, flaws []issue.Issue) {
 	for i := range outages {
 		outages[i].Text = state + " " + outages[i].Text
 	}
+	outages = append(outages, x.checkLogins(w)...)
 	if w.Failing {
 		return outages, nil
 	}

@@ -13,6 +13,8 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+	"github.com/kelp-project/kelp/pkg/admin/observe/references"
+	"github.com/kelp-project/kelp/pkg/gateway/ingress"
 )
 
 // secretNotice is how long before its expiry a certificate of a user is reported. A short-lived one is
@@ -30,6 +32,9 @@ func CheckTLSSecrets(e observe.Evidence) []issue.Issue {
 	for i := range e.Cluster.Ingresses {
 		for _, f := range checkTLSHosts(&e.Cluster.Ingresses[i], e.Cluster.TLSSecrets) {
 			found.Add(f.Cause, f)
+		}
+		for _, f := range checkAwaitedSecrets(e, &e.Cluster.Ingresses[i]) {
+			found.Add(f.Object, f)
 		}
 	}
 	return found.Issues()
@@ -60,6 +65,36 @@ func checkTLSHosts(in *networkingv1.Ingress, secrets []objects.SiteCertificate) 
 				list = append(list, issue.NewWarning(issue.SubjectServices, fmt.Sprintf("Ingress %s/%s cannot use its certificate for %s", in.Namespace, in.Name, host), cause, suggest.Describe("ingress", in)))
 			}
 		}
+	}
+	return list
+}
+
+// issueTime is how long cert-manager may take for a certificate.
+const issueTime = 5 * time.Minute
+
+// checkAwaitedSecrets reports the Secrets that cert-manager has not filled in time. The gateway reports the others, and
+// the check of add-ons reports a cert-manager that is not installed.
+func checkAwaitedSecrets(e observe.Evidence, in *networkingv1.Ingress) (list []issue.Issue) {
+	if !ingress.AwaitsCertManager(in) || e.Lacks("routes") || e.Now.Sub(objects.LastWrite(in, false)) < issueTime {
+		return nil
+	}
+	hasOwnCertificate := func(h objects.Host) bool { return h.Certificate.Source == "internal" || h.Certificate.Source == "acme" }
+	usesOwn := slices.ContainsFunc(e.Cluster.Websites, func(w objects.Website) bool {
+		return nameOf(w.Report) == objects.NameOf("Ingress", in) && slices.ContainsFunc(w.Hosts, hasOwnCertificate)
+	})
+	if !usesOwn || len(references.Follow(&e.Cluster, references.OfSiteAnnotations(in.Annotations))) > 0 {
+		return nil
+	}
+	for _, entry := range in.Spec.TLS {
+		source := "Secret/" + in.Namespace + "/" + entry.SecretName
+		if entry.SecretName == "" || slices.ContainsFunc(e.Cluster.TLSSecrets, func(c objects.SiteCertificate) bool { return c.Source == source }) {
+			continue
+		}
+		text := "Ingress " + in.Namespace + "/" + in.Name + " lacks its certificate, so the gateway uses a certificate of its own"
+		cause := "cert-manager has put no valid certificate into the Secret " + in.Namespace + "/" + entry.SecretName
+		f := issue.NewWarning(issue.SubjectServices, text, cause, "check the name of its issuer, and the Certificate: "+suggest.Kubectl(in, "describe", "certificates"))
+		f.Silenced = e.IsSilenced(objects.NameOf("Ingress", in))
+		list = append(list, ofCertificate(f, source))
 	}
 	return list
 }

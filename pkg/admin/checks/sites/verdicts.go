@@ -55,7 +55,7 @@ func (x *backends) findFaults() map[objects.Name]*faults {
 			s := site(r)
 			s.outages = append(s.outages, x.hosts.ofSite(issue.NewProblem(issue.SubjectServices, "is not served", cause, next...), r))
 		}
-		for _, f := range checkTLSHosts(in, e.Cluster.TLSSecrets) {
+		for _, f := range append(checkTLSHosts(in, e.Cluster.TLSSecrets), checkAwaitedSecrets(e, in)...) {
 			s := site(r)
 			s.certificates = append(s.certificates, f.Cause)
 		}

@@ -72,7 +72,7 @@ func newClock(g *graph) clock {
 func (c *clock) add(o metav1.Object) {
 	version, err := strconv.ParseInt(o.GetResourceVersion(), 10, 64)
 	if err == nil {
-		c.marks = append(c.marks, mark{version: version, time: lastWrite(o, true)})
+		c.marks = append(c.marks, mark{version: version, time: objects.LastWrite(o, true)})
 	}
 }
 
@@ -98,7 +98,7 @@ func (c clock) unrecordedWrite(n *node) (from, to time.Time, found bool) {
 		return from, to, false
 	}
 	at, isKnown := slices.BinarySearchFunc(c.marks, version, func(m mark, version int64) int { return cmp.Compare(m.version, version) })
-	if !isKnown || !c.marks[at].time.After(lastWrite(n, true).Add(commitDelay)) || c.marks[at].time.After(c.now.Add(time.Minute)) {
+	if !isKnown || !c.marks[at].time.After(objects.LastWrite(n, true).Add(commitDelay)) || c.marks[at].time.After(c.now.Add(time.Minute)) {
 		return from, to, false
 	}
 	from = c.marks[at].time

@@ -126,7 +126,7 @@ func ofReplicaSet(w *node, o *appsv1.ReplicaSet) revision {
 		}
 	}
 	if o.Spec.Replicas != nil && *o.Spec.Replicas == 0 {
-		r.ended = lastWrite(o, false)
+		r.ended = objects.LastWrite(o, false)
 	}
 	r.isReused = o.Annotations["deployment.kubernetes.io/revision-history"] != ""
 	if !r.isReused {
@@ -134,7 +134,7 @@ func ofReplicaSet(w *node, o *appsv1.ReplicaSet) revision {
 	}
 	// The Deployment has returned to this template. Its controller has then renumbered the ReplicaSet, and
 	// writes to it again whenever it scales it. So the first pod can be closer to that return.
-	r.began = lastWrite(o, false)
+	r.began = objects.LastWrite(o, false)
 	for _, p := range r.pods {
 		if p.DeletionTimestamp == nil && p.CreationTimestamp.Time.Before(r.began) {
 			r.began = p.CreationTimestamp.Time
@@ -149,7 +149,7 @@ func ofControllerRevision(w *node, o *appsv1.ControllerRevision) revision {
 	if err := json.Unmarshal(o.Data.Raw, &patch); err != nil {
 		return revision{}
 	}
-	r := revision{number: o.Revision, name: o.Name, template: &patch.Spec.Template, created: o.CreationTimestamp.Time, began: lastWrite(o, false)}
+	r := revision{number: o.Revision, name: o.Name, template: &patch.Spec.Template, created: o.CreationTimestamp.Time, began: objects.LastWrite(o, false)}
 	r.isReused = r.began.After(o.CreationTimestamp.Add(slack))
 	for _, p := range w.Pods {
 		hash := p.Labels[appsv1.ControllerRevisionHashLabelKey]

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/internal/fieldowner"
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
@@ -77,7 +78,7 @@ func (g *graph) findChanges(n *node) (list []change) {
 		}
 	}
 	// Kubernetes records no time for kubectl scale. The status has followed it.
-	if at := lastWrite(n, true); n.isStopped() && len(fieldowner.Of(n, "f:spec", "f:replicas")) == 0 {
+	if at := objects.LastWrite(n, true); n.isStopped() && len(fieldowner.Of(n, "f:spec", "f:replicas")) == 0 {
 		list = append(list, change{object: n, action: stopped, at: at, latest: at})
 	}
 	list = append(list, g.changesOfData(n)...)
@@ -171,15 +172,4 @@ func fieldsOf(entry metav1.ManagedFieldsEntry) (paths []string) {
 		}
 	}
 	return paths
-}
-
-// lastWrite returns the newest time that an object records of any manager, with or without its status.
-func lastWrite(o metav1.Object, withStatus bool) time.Time {
-	last := o.GetCreationTimestamp().Time
-	for _, entry := range o.GetManagedFields() {
-		if entry.Time != nil && entry.Time.After(last) && (withStatus || entry.Subresource == "") {
-			last = entry.Time.Time
-		}
-	}
-	return last
 }

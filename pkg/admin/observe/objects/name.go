@@ -2,6 +2,7 @@ package objects
 
 import (
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -40,4 +41,15 @@ func Serves(s *corev1.Service, podLabels labels.Set) bool {
 // NameOf returns the name of an object of a kind.
 func NameOf(kind string, o metav1.Object) Name {
 	return Name{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName()}
+}
+
+// LastWrite returns the newest time that an object records of any manager, with or without its status.
+func LastWrite(o metav1.Object, withStatus bool) time.Time {
+	last := o.GetCreationTimestamp().Time
+	for _, entry := range o.GetManagedFields() {
+		if entry.Time != nil && entry.Time.After(last) && (withStatus || entry.Subresource == "") {
+			last = entry.Time.Time
+		}
+	}
+	return last
 }

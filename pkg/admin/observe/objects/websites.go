@@ -21,6 +21,8 @@ type Website struct {
 	Backends []Backend
 	// External are its Services of the type ExternalName.
 	External []ExternalBackend
+	// Logins are the URLs of the services that decide about its requests.
+	Logins []string
 	// Shadows are its paths whose requests other sites get.
 	Shadows []table.Shadow
 	// Entrances are the requests with which the gate of upgrades tries it.
@@ -77,6 +79,11 @@ func websitesOf(documents []corev1.Secret, endpoints []discoveryv1.EndpointSlice
 		site.addHosts(route, certificates)
 		for _, rule := range route.Rules {
 			site.addBackends(rule, byService)
+			for _, step := range rule.Steps {
+				if step.ForwardAuth != nil && !slices.Contains(site.Logins, step.ForwardAuth.Origin) {
+					site.Logins = append(site.Logins, step.ForwardAuth.Origin)
+				}
+			}
 		}
 		sites[key] = site
 	}

@@ -35,11 +35,11 @@ func Dependents(c *objects.Cluster, cfg config.Config) (list []Dependent) {
 		withKinds = append(withKinds, traefik)
 	}
 	for i := range c.Ingresses {
-		add("Ingress", &c.Ingresses[i], ofSiteAnnotations(c.Ingresses[i].Annotations))
+		add("Ingress", &c.Ingresses[i], OfSiteAnnotations(c.Ingresses[i].Annotations))
 	}
 	for i := range c.OtherSites {
 		o := &c.OtherSites[i]
-		add(o.GetKind(), o, ofSiteAnnotations(o.GetAnnotations()))
+		add(o.GetKind(), o, OfSiteAnnotations(o.GetAnnotations()))
 		if o.GetKind() == "IngressRoute" && cfg.Disabled(names.Gateway) {
 			list = append(list, Dependent{Object: o, Kind: o.GetKind(), Links: toProgram(traefik), IsUnserved: true})
 		}
@@ -70,9 +70,9 @@ func Dependents(c *objects.Cluster, cfg config.Config) (list []Dependent) {
 
 func toProgram(name string) []Link { return []Link{{To: objects.Name{Kind: Program, Name: name}}} }
 
-// ofSiteAnnotations returns the link of a site that leaves its certificate to cert-manager. Unless kelp's own
+// OfSiteAnnotations returns the link of a site that leaves its certificate to cert-manager. Unless kelp's own
 // annotation selects the internal CA, the gateway selects it only for such a site.
-func ofSiteAnnotations(annotations map[string]string) []Link {
+func OfSiteAnnotations(annotations map[string]string) []Link {
 	issuer, _ := routing.IssuerOf(annotations) // the site reports an invalid value
 	if issuer != routing.IssuerInternal || annotations[routing.IssuerAnnotation] != "" {
 		return nil

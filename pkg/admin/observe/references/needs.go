@@ -82,6 +82,9 @@ func (g *Graph) needsOfSite(n *Node) (names []objects.Name) {
 		for _, b := range w.Backends {
 			names = append(names, objects.Name{Kind: Service, Namespace: b.Namespace, Name: b.Service})
 		}
+		for _, link := range OfLogins(g.cluster, w) {
+			names = append(names, link.To)
+		}
 		for _, r := range w.Unresolved {
 			names = append(names, objects.Name{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name})
 		}

@@ -1,9 +1,13 @@
 package references
 
 import (
+	"cmp"
 	"fmt"
+	"net/url"
+	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/utils/ptr"
 
@@ -93,4 +97,27 @@ func missingController(c *objects.Cluster, link Link) Break {
 	b := missingGatewayClass(c, link)
 	b.Fault = fmt.Sprintf("no controller serves the GatewayClass %q", link.To.Name)
 	return b
+}
+
+// OfLogins returns the links of a site to the Services that decide about its requests. A host with two labels names
+// a Service only if the second is a namespace.
+func OfLogins(c *objects.Cluster, w objects.Website) (list []Link) {
+	for _, origin := range w.Logins {
+		u, err := url.Parse(origin)
+		if err != nil { // the gateway reports that
+			continue
+		}
+		parts := strings.Split(strings.ToLower(strings.TrimSuffix(u.Hostname(), ".")), ".")
+		isFull := len(parts) > 2 && parts[2] == "svc"
+		isShort := len(parts) == 2 && slices.ContainsFunc(c.Namespaces, func(n corev1.Namespace) bool { return n.Name == parts[1] })
+		if !isFull && !isShort {
+			continue
+		}
+		port := "80"
+		if u.Scheme == "https" {
+			port = "443"
+		}
+		list = append(list, Link{To: objects.Name{Kind: Service, Namespace: parts[1], Name: parts[0]}, Part: cmp.Or(u.Port(), port), Use: ToCall})
+	}
+	return list
 }
