@@ -52,11 +52,12 @@ var clearings = map[string]func(*objects.Cluster){
 func failures() map[observe.Source]func(*observe.Evidence) {
 	const err = "timeout"
 	all := map[observe.Source]func(*observe.Evidence){
-		"machines":  func(e *observe.Evidence) { e.Machines = observe.Machines{Err: err} },
-		"datastore": func(e *observe.Evidence) { e.Datastore = observe.Datastore{Err: err} },
-		"volumes":   func(e *observe.Evidence) { e.Volumes = observe.Volumes{Err: err} },
-		"images":    func(e *observe.Evidence) { e.Images = observe.Images{Err: err} },
-		"traffic":   func(e *observe.Evidence) { e.Traffic = observe.Traffic{Asked: 1, Silent: 1, Err: err} },
+		"machines":   func(e *observe.Evidence) { e.Machines = observe.Machines{Err: err} },
+		"datastore":  func(e *observe.Evidence) { e.Datastore = observe.Datastore{Err: err} },
+		"volumes":    func(e *observe.Evidence) { e.Volumes = observe.Volumes{Err: err} },
+		"images":     func(e *observe.Evidence) { e.Images = observe.Images{Err: err} },
+		"conditions": func(e *observe.Evidence) { e.UnreadyErr = err },
+		"traffic":    func(e *observe.Evidence) { e.Traffic = observe.Traffic{Asked: 1, Silent: 1, Err: err} },
 	}
 	for _, list := range slices.Concat(objects.MachineLists, objects.WorkloadLists, objects.ServedLists, objects.ControlLists) {
 		all[observe.Source(list.Name)] = func(e *observe.Evidence) {

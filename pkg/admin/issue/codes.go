@@ -18,6 +18,7 @@ const (
 	NoQuorum            health.Code = "no-quorum"
 	NodeLost            health.Code = "node-lost"
 	NodePressure        health.Code = "node-pressure"
+	ObjectNotReady      health.Code = "object-not-ready"
 	RolloutStuck        health.Code = "rollout-stuck"
 	ServiceDown         health.Code = "service-down"
 	SiteCertificate     health.Code = "site-certificate"

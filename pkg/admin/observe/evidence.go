@@ -60,6 +60,8 @@ type Evidence struct {
 	Failover    Failover
 	Traffic     Traffic
 	Refusals    Refusals
+	Unready     []objects.Unready
+	UnreadyErr  string
 	LacksISCSI  bool // this machine has no iscsiadm
 	LacksSheet  bool // the result of observeSheet
 

@@ -73,3 +73,10 @@ func readPorts(ctx context.Context, e Evidence, found *Evidence) {
 	found.OpenPorts = observeOpenPorts(ctx, e.Config, c)
 	found.HiddenListeners = observeHiddenListeners(c, e.Config.Node.Name)
 }
+
+func readUnready(ctx context.Context, e Evidence, found *Evidence) {
+	var err error
+	if found.Unready, err = e.Client.ListUnready(ctx); err != nil {
+		found.UnreadyErr = err.Error()
+	}
+}

@@ -230,6 +230,11 @@
   component: peer-probes
   node: server-1
   cause: no node has ever answered the probes of this machine, so it cannot notice the loss of agent-1
+- code: object-not-ready
+  object: Kustomization/flux-system/apps
+  severity: warning
+  cause: 'Kustomization flux-system/apps is not ready: BuildFailed'
+  remedy: kelp kubectl -n flux-system describe kustomizations.kustomize.toolkit.fluxcd.io apps
 - code: rollout-stuck
   object: Deployment/gitea/gitea
   severity: warning

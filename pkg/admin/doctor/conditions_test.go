@@ -1,0 +1,39 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kelp-project/kelp/pkg/admin/issue"
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
+)
+
+func TestObjectOfAddonThatStaysUnreadyHasAnAlert(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		status metav1.ConditionStatus
+		age    time.Duration
+		alerts bool
+	}{
+		"it has failed for hours": {metav1.ConditionFalse, 5 * time.Hour, true},
+		"it has just failed":      {metav1.ConditionFalse, time.Minute, false},
+		"it tries again":          {metav1.ConditionUnknown, time.Hour, false},
+	} {
+		e := healthy()
+		o := objects.Unready{Name: objects.Name{Kind: "Kustomization", Namespace: "flux", Name: "apps"}}
+		o.Ready = metav1.Condition{Status: c.status, LastTransitionTime: ago(c.age), Reason: "BuildFailed", Message: "line of a manifest"}
+		e.Unready = []objects.Unready{o}
+		s := surveyOf(e)
+		isNamed := strings.Contains(printed(t, Diagnose(e)), "line of a manifest")
+		if s.Has(issue.ObjectNotReady) != c.alerts || isNamed != c.alerts || (s.Verdicts.Concerns() != "") != c.alerts {
+			t.Errorf("%s: got %v and %q", name, s.Problems, s.Verdicts.Concerns())
+		}
+		if strings.Contains(fmt.Sprint(s.Problems), "manifest") || !c.alerts && s.mayEnd(issue.ObjectNotReady, o.ID()) {
+			t.Errorf("%s: the alert quotes the message, or can end", name)
+		}
+	}
+}
