@@ -61,7 +61,11 @@ func (x *backends) checkCustomService(s *corev1.Service) []issue.Issue {
 			return nil
 		}
 	}
-	return []issue.Issue{refusal(s, "the Service "+fault, advice, listSlices(s))}
+	f := refusal(s, "the Service "+fault, advice, listSlices(s))
+	if len(x.slicesOf(s)) == 0 && objects.ControllerOf(s).Kind != "" { // its operator has no pod for that role
+		f.Level = issue.Note
+	}
+	return []issue.Issue{f}
 }
 
 // faultOfSlices returns why a port of a Service gets no address from its custom EndpointSlices, or "". The fault

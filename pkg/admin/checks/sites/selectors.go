@@ -141,6 +141,9 @@ func (x *backends) checkSelectors(found *issue.Groups) {
 		if matters && !found.Has(ofSite.Cause) {
 			f := describeEmpty(s)
 			f.Next = ofSite.Next
+			if !slices.Contains(judged, s) && x.mayBeIdle(s) {
+				f.Level = issue.Note
+			}
 			found.Add(ofSite.Cause, f)
 		}
 	}
@@ -149,4 +152,29 @@ func (x *backends) checkSelectors(found *issue.Groups) {
 // describeEmpty returns the issue about a Service that selects nothing, without advice.
 func describeEmpty(s *corev1.Service) issue.Issue {
 	return refusal(s, fmt.Sprintf("its selector %s matches no pod", labels.Set(s.Spec.Selector)))
+}
+
+// mayBeIdle reports whether a Service looks like one for a role that no pod has at the moment. An operator owns it, or
+// its selector differs in only one label from a pod that another Service selects.
+func (x *backends) mayBeIdle(s *corev1.Service) bool {
+	if objects.ControllerOf(s).Kind != "" {
+		return true
+	}
+	for _, other := range x.services {
+		if other.Namespace != s.Namespace {
+			continue
+		}
+		for _, p := range x.pods.SelectedBy(other) {
+			same := 0
+			for key, value := range s.Spec.Selector {
+				if p.Labels[key] == value {
+					same++
+				}
+			}
+			if same > 0 && same == len(s.Spec.Selector)-1 {
+				return true
+			}
+		}
+	}
+	return false
 }
