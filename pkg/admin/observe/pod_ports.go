@@ -68,6 +68,8 @@ type PortState struct {
 	Accepts, Refuses bool
 	// Open are the ports that the client could reach.
 	Open []string
+	// Other is the other protocol if the pod listens on the port only with that.
+	Other corev1.Protocol
 	// misbound is an address that has the right port, but which the client cannot reach.
 	misbound netip.Addr
 }
@@ -91,6 +93,14 @@ func (e Evidence) ComparePort(t Target) PortState {
 		}
 	}
 	state.Refuses = !state.Accepts && isObserved && sockets.Seen && !mayServeWithoutSocket(t.Pod)
+	others, other := sockets.UDP, corev1.ProtocolUDP
+	if t.Protocol == corev1.ProtocolUDP {
+		others, other = sockets.TCP, corev1.ProtocolTCP
+	}
+	isTarget := func(a netip.AddrPort) bool { return int32(a.Port()) == t.Port && t.reaches(a.Addr()) }
+	if state.Refuses && !state.IsMisbound() && slices.ContainsFunc(others, isTarget) {
+		state.Other = other
+	}
 	return state
 }
 
@@ -106,6 +116,8 @@ func (s PortState) Fault(client string) string {
 		return fmt.Sprintf("listens on port %d, but only on localhost", s.Port)
 	case s.misbound.IsValid():
 		return fmt.Sprintf("listens on port %d only with %s, but %s uses %s", s.Port, FamilyOf(s.misbound), client, s.Families[0])
+	case s.Other != "":
+		return fmt.Sprintf("listens on %d/%s, and %s uses %s", s.Port, s.Other, client, s.Protocol)
 	case s.Pod.Spec.HostNetwork: // the open ports may be those of other programs on its node
 		return "does not listen on that port"
 	case len(s.Open) > 0:

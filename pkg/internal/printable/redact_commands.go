@@ -14,7 +14,7 @@ var commandPatterns = []pattern{
 		"exec: ${1}${2}" + Redacted + "${1}: ${3}",
 	},
 	{
-		regexp.MustCompile("\\b(executable file|exec failed: open) `(?:-[^-]|([^\\s`=,;\\\\]*)(?:[\\s=,;]|\\\\+[nrt]))(?s:.*?)`( not found|: [A-Z])"),
+		regexp.MustCompile("\\b(executable file|exec failed: open|cannot open|the path) `(?:-[^-]|([^\\s`=,;\\\\]*)(?:[\\s=,;]|\\\\+[nrt]))(?s:.*?)`( not found| is not| exists|: [A-Z])"),
 		"${1} `${2}" + Redacted + "`${3}",
 	},
 	{regexp.MustCompile(`command timed out: \\*".*?" timed out after`), "command timed out after"},

@@ -95,9 +95,14 @@ func (x *backends) describeClosed(s *corev1.Service, p *corev1.Pod) issue.Issue 
 	logs := suggest.Kubectl(p, "logs", p.Name)
 	f := refusal(s, "", logs).WithLogsOf(p)
 	for _, port := range s.Spec.Ports {
-		if state := x.ComparePort(observe.TargetOf(s, port, p)); state.IsMisbound() {
-			f.Cause = "pod " + p.Name + " " + state.Fault("the Service")
+		state := x.ComparePort(observe.TargetOf(s, port, p))
+		f.Cause = "pod " + p.Name + " " + state.Fault("the Service")
+		switch {
+		case state.IsMisbound():
 			f.Next = []string{state.Rebind(), logs}
+			return f
+		case state.Other != "":
+			f.Next = []string{fmt.Sprintf("set protocol: %s for port %d of the Service", state.Other, port.Port)}
 			return f
 		}
 	}

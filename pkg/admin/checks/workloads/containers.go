@@ -162,6 +162,9 @@ func pullCause(e observe.Evidence, p *corev1.Pod, s corev1.ContainerStatus) (cau
 		return cause, []string{next, offline}
 	}
 	switch {
+	case has("no match for platform"):
+		return fmt.Sprintf("%s exists, but not for %s of node %s", s.Image, architectureOf(e, p), p.Spec.NodeName),
+			[]string{"use an image for that architecture, or choose another node with a nodeSelector for " + corev1.LabelArchStable}
 	case has("from the servers"):
 		return fmt.Sprintf("%s: node %s cannot get this imported image: %s", s.Image, p.Spec.NodeName, message), []string{"kelp image list"}
 	case has("proxyconnect"):

@@ -16,7 +16,8 @@ const combinedEvents = "(combined from similar events): "
 var (
 	missingProgram  = regexp.MustCompile(`\bexec: ".*": .*(executable file not found|no such file or directory)|` + "\\bexecutable file `(?s:.*)` not found")
 	unusableProgram = regexp.MustCompile(`\bexec: ".*": .*(permission denied|is a directory)|` +
-		"\\bthe path `.*` is not a regular file|\\bexec failed: open (executable|`.*`): (Permission denied|Operation not permitted)")
+		"\\bthe path `.*` (is not a regular file|exists but it is not executable)|" +
+		"\\b(exec failed:|cannot) open (executable|`.*`): (Permission denied|Operation not permitted)")
 )
 
 // NotExecutable is the result of ExecFault for a file that exists.

@@ -88,3 +88,13 @@ func adviseImportedTags(e observe.Evidence, image string) []string {
 	}
 	return []string{"check the tag: kelp image list lacks this tag, but has " + issue.FirstNames(others)}
 }
+
+// architectureOf names that of the node of a pod. A user may be unable to list the nodes.
+func architectureOf(e observe.Evidence, p *corev1.Pod) string {
+	for i := range e.Cluster.Nodes {
+		if n := &e.Cluster.Nodes[i]; n.Name == p.Spec.NodeName {
+			return "the architecture " + n.Status.NodeInfo.Architecture
+		}
+	}
+	return "the architecture"
+}
