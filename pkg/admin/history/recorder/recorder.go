@@ -135,6 +135,7 @@ func (t *term) pass(ctx context.Context) error {
 	}
 	result := t.sampler.Take(in)
 	events := t.timeline.Observe(result.Facts, result.Complete, in.Now)
+	t.dateDeletions(ctx, events, in)
 	t.unwritten = record.LimitEvents(slices.Concat(t.unwritten, events), maxUnwritten)
 	incidents := t.incidents.Track(ctx, in.Result, result.Issues, result.States)
 	err := t.write(ctx, recordfile.Batch{Samples: result.Samples, Incidents: incidents, Events: t.unwritten, Marks: t.timeline.Marks()})

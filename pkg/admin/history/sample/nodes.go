@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -49,8 +50,13 @@ func (p *pass) addNodes(list issue.Verdicts) {
 	}
 }
 
+// addNodeFact adds something that changes with a start of kelp. It has the time of that start if the machine reports it.
 func (p *pass) addNodeFact(what period.EventType, node, value, text string) {
-	p.Facts = append(p.Facts, timeline.Fact{Event: period.Event{Type: what, Kind: period.KindNode, Name: node, Text: text}, Value: value})
+	e := period.Event{Type: what, Kind: period.KindNode, Name: node, Text: text}
+	if m, _ := p.Machines.Named(node); m.Report.Uptime > 0 && m.Report.Uptime < time.Hour {
+		e.Time = p.Now.Add(-m.Report.Uptime)
+	}
+	p.Facts = append(p.Facts, timeline.Fact{Event: e, Value: value})
 }
 
 // claimsByDirectory returns the claims of local volumes. A former copy on another node is not among them.
