@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/tools/clientcmd"
 
@@ -45,8 +46,15 @@ metadata: {name: fast}
 provisioner: example.test/%s
 `
 
+const editedService = `
+apiVersion: v1
+kind: Service
+metadata: {name: edited, namespace: default, labels: {release: %s}}
+spec: {clusterIP: None, ports: [{name: http, port: 80}]}
+`
+
 // immutableFieldsChange changes immutable fields in manifests: kelp replaces Jobs and bindings, and
-// a StorageClass after the user has deleted it.
+// a StorageClass after the user has deleted it. It also resets the changed port of a Service.
 func immutableFieldsChange(t testing.TB, p *plane, cfg config.Config) {
 	t.Helper()
 	cfg.Components.Disable = []string{"coredns", "gateway", "metrics-server", "local-storage", "runtimes"}
@@ -106,4 +114,17 @@ func immutableFieldsChange(t testing.TB, p *plane, cfg config.Config) {
 	}
 	await(classes, "fast", "example.test/new")
 	await(addons, "storage.test", `"state":"Applied"`)
+
+	// Server-side apply alone would keep the changed port, and then reject the second port with its name.
+	services := client.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")
+	write("service.yaml", editedService, "old")
+	await(services, "edited", `"release":"old"`)
+	const changePort = `[{"op": "replace", "path": "/spec/ports/0/port", "value": 81}]`
+	must(services.Patch(p.ctx, "edited", types.JSONPatchType, []byte(changePort), metav1.PatchOptions{}))(t)
+	write("service.yaml", editedService, "new")
+	ports, _, _ := unstructured.NestedSlice(await(services, "edited", `"release":"new"`).Object, "spec", "ports")
+	if len(ports) != 1 || !strings.Contains(fmt.Sprint(ports), "port:80") {
+		t.Errorf("the Service has the ports %v", ports)
+	}
+	await(addons, "service.test", `"state":"Applied"`)
 }

@@ -214,8 +214,8 @@ func (c *client) applyTo(ctx context.Context, r dynamic.ResourceInterface, o *un
 			return err
 		}
 		applied, err = r.Apply(ctx, o.GetName(), desired, metav1.ApplyOptions{FieldManager: fieldManager, Force: true, DryRun: dryRun})
-		if c.packaged && apierrors.IsInvalid(err) && namesField(err) {
-			applied, err = overrideConflicts(ctx, r, desired, err, dryRun)
+		if apierrors.IsInvalid(err) && namesField(err) {
+			applied, err = c.overrideConflicts(ctx, r, desired, err, dryRun)
 		}
 		return err
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/containerd/log"
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
@@ -24,9 +25,10 @@ import (
 // Server-side apply keeps each field that a manifest does not set, also if the result is invalid. After a
 // user has changed the number of a port, for example, the result has two ports with the same name.
 
-// overrideConflicts applies a packaged object that the API server has rejected as invalid. It removes only
-// the fields of the live object that conflict with it. It returns that error if no removal helps.
-func overrideConflicts(ctx context.Context, r dynamic.ResourceInterface, o *unstructured.Unstructured, invalid error,
+// overrideConflicts applies an object that the API server has rejected as invalid. It removes only the fields
+// of the live object that conflict with it, and from the object of a user only items of lists. It returns that
+// error if no removal helps.
+func (c *client) overrideConflicts(ctx context.Context, r dynamic.ResourceInterface, o *unstructured.Unstructured, invalid error,
 	dryRun []string,
 ) (*unstructured.Unstructured, error) {
 	if !scheme.Scheme.Recognizes(o.GroupVersionKind()) {
@@ -41,26 +43,40 @@ func overrideConflicts(ctx context.Context, r dynamic.ResourceInterface, o *unst
 	}
 	merged, additions, err := mergeLive(live, o)
 	if err != nil {
-		return nil, fmt.Errorf("merge with current state: %w", err)
+		return nil, invalid // without the merged object, nothing can be removed
+	}
+	if !c.packaged {
+		additions = slices.DeleteFunc(additions, func(path fieldpath.Path) bool { return path[len(path)-1].Key == nil })
+	}
+	if len(additions) == 0 {
+		return nil, invalid
 	}
 	valid, removed, err := withoutConflicts(ctx, r, merged, additions)
+	if isRefusal(err) {
+		return nil, invalid
+	}
 	if err != nil {
 		return nil, err
 	}
-	if valid == nil {
+	if len(removed) == 0 { // the manifest itself is invalid, or changes an immutable field
 		return nil, invalid
 	}
 	updated, err := writeDifference(ctx, r, live, valid, dryRun)
 	if err != nil || len(dryRun) > 0 {
 		return updated, err
 	}
-	log.G(ctx).WithField("name", refOf(o)).WithField("path", removed).Warn("removed fields that conflict with packaged manifest")
+	log.G(ctx).WithField("name", refOf(o)).WithField("path", removed).Warn("removed fields that conflict with manifest")
 	if err := adoptUpdate(ctx, r, o.GetName()); err != nil {
 		return nil, fmt.Errorf("merge field managers: %w", err)
 	}
 	o = o.DeepCopy()
 	o.SetResourceVersion("") // the update has changed it
 	return r.Apply(ctx, o.GetName(), o, metav1.ApplyOptions{FieldManager: fieldManager, Force: true})
+}
+
+// isRefusal reports whether a policy or a webhook has rejected a request.
+func isRefusal(err error) bool {
+	return apierrors.IsForbidden(err) || apierrors.IsBadRequest(err) || apierrors.IsInvalid(err)
 }
 
 // mergeLive returns what server-side apply makes of a live object, and the outermost fields of the result

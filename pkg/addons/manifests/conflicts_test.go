@@ -221,3 +221,49 @@ func TestPackagedStorageClassKeepsThePolicyRetain(t *testing.T) {
 		t.Errorf("got the policy %s and the error %v", got, err)
 	}
 }
+
+func TestObjectOfUserLosesOnlyItemsThatConflict(t *testing.T) {
+	t.Parallel()
+	const container = "/spec/template/spec/containers/0"
+	for name, c := range map[string]struct {
+		kind           string
+		edit, manifest string // JSON patches
+		rejected       bool
+		lost, kept     string
+	}{
+		"port of a Service": {
+			kind: "Service", lost: "5353", kept: `"name":"ssh"`,
+			edit: "[{op: replace, path: /spec/ports/0/port, value: 5353}, {op: add, path: /spec/ports/-, value: {name: ssh, port: 22, protocol: TCP}}]",
+		},
+		"port of a container": {
+			kind: "Deployment", lost: "5353", kept: `"name":"MINE"`,
+			edit: "[{op: replace, path: " + container + "/ports/0/containerPort, value: 5353}, {op: add, path: " + container + "/env, value: [{name: MINE}]}]",
+		},
+		"no item of a list": {
+			kind: "Deployment", rejected: true, lost: "/nothing", kept: `"tcpSocket":`,
+			edit: "[{op: remove, path: " + container + "/livenessProbe/httpGet}, {op: add, path: " + container + "/livenessProbe/tcpSocket, value: {port: 53}}]",
+		},
+		"invalid manifest": {
+			kind: "Deployment", rejected: true, lost: "new-image", kept: `"volumes":`, edit: "[]",
+			manifest: "[{op: remove, path: /spec/template/spec/volumes}, {op: replace, path: " + container + "/image, value: new-image}]",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o, resource := appliedObject(t, "coredns.yaml", c.kind, "")
+			if c.manifest != "" {
+				o = (&managedObject{t: t, live: o}).patched(c.manifest)
+				o.SetResourceVersion("")
+			}
+			if _, err := resource.update(resource.patched(c.edit), "edit", nil); err != nil {
+				t.Fatal(err)
+			}
+			_, err := (&client{}).applyTo(t.Context(), resource, o)
+			if (err != nil) != c.rejected || apierrors.IsInvalid(err) != c.rejected {
+				t.Errorf("the error is %v", err)
+			}
+			if got := string(resource.text(resource.live)); strings.Contains(got, c.lost) || !strings.Contains(got, c.kept) {
+				t.Errorf("the object is %s", got)
+			}
+		})
+	}
+}
