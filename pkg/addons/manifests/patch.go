@@ -86,12 +86,13 @@ func listOf(docs []Document) string {
 }
 
 // mergeObject merges a patch into an object: like kubectl patch --type=strategic, or --type=merge for
-// custom resources.
+// custom resources. It changes both arguments.
 func mergeObject(o, change *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	fields := fieldsOf(change)
 	merged := &unstructured.Unstructured{}
 	typed, err := scheme.Scheme.New(o.GroupVersionKind())
 	if err == nil {
+		mergeNamedPorts(o, change)
 		merged.Object, err = strategicpatch.StrategicMergeMapPatch(o.Object, change.Object, typed)
 	} else {
 		err = mergeJSON(o, change, merged)
