@@ -42,17 +42,22 @@ type directory struct {
 	record record
 	mounts map[string]string // mount points by subdirectory, as of the last read
 	copies map[string]int64  // see record.Copies, as of the last read
+	found  listing           // as of the last read
+
+	// firstHashes contains the hash that each copy had when this process first saw it.
+	firstHashes map[string]string
 }
 
 func (d *directory) read() ([]File, error) {
 	if err := d.load(); err != nil {
 		return nil, err
 	}
-	files, mounts, err := scan(d.paths.Manifests, d.hashes)
+	found, mounts, err := scan(d.paths.Manifests, d.hashes)
 	if err != nil {
 		return nil, err
 	}
-	files = slices.DeleteFunc(files, func(f File) bool { return isPackaged(f.Path) })
+	d.found = found
+	files := slices.DeleteFunc(slices.Clone(found.files), func(f File) bool { return isPackaged(f.Path) })
 	d.mounts = mounts
 	d.copies = copiesIn(d.paths.Manifests)
 	if d.wasEmptied(files) {

@@ -20,6 +20,7 @@
 // A document that is too large for the daemon is parsed item by item, or else in a child process.
 //
 // Packaged manifests belong to the cluster. The leader applies them from the binary; the copies in
-// its directory are for information. A file NAME.skip disables the file NAME. Each minute, the
-// leader creates deleted packaged objects again, and reports edits that its next start would undo.
+// its directory are for information, and a checksum in each copy reveals an edit. A file NAME.skip
+// disables the file NAME. Each minute, the leader creates deleted packaged objects again, and reports
+// edits that its next start would undo.
 package manifests

@@ -110,7 +110,7 @@ func TestScanWithKnownHashesEqualsAFirstOne(t *testing.T) {
 		got, _, err := scan(f.dir, known)
 		want, _, err2 := scan(f.dir, newHashes())
 		must(t, errors.Join(err, err2))
-		if !slices.EqualFunc(got, want, func(a, b File) bool { return a.Path == b.Path && a.Hash == b.Hash }) {
+		if !slices.EqualFunc(got.files, want.files, func(a, b File) bool { return a.Path == b.Path && a.Hash == b.Hash }) {
 			t.Fatalf("step %d: got %v, want %v", step, got, want)
 		}
 	}

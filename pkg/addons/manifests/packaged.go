@@ -201,13 +201,17 @@ func writePackaged(dir string, files []File) error {
 		if !disabled && files[i].Data == nil {
 			continue // it was skipped a moment ago, or its patch is invalid
 		}
-		if err := keepFileOfUser(dir, e.Name()); err != nil {
+		var manifest []byte
+		if !disabled {
+			manifest = files[i].Data
+		}
+		if err := keepFileOfUser(dir, e.Name(), manifest); err != nil {
 			return err
 		}
 		if disabled {
 			err = atomicfile.Remove(path)
 		} else {
-			_, err = atomicfile.WriteIfChanged(path, files[i].Data, 0o600)
+			_, err = atomicfile.WriteIfChanged(path, copyOf(manifest), 0o600)
 		}
 		if err != nil {
 			return err

@@ -191,7 +191,7 @@ func TestPackagedManifestsAreCopiedToTheDirectory(t *testing.T) {
 		for _, f := range files {
 			if f.Skipped {
 				skipped = append(skipped, f.Path)
-			} else if text, err := os.ReadFile(at(f.Path)); err != nil || string(text) != string(f.Data) {
+			} else if text, err := os.ReadFile(at(f.Path)); err != nil || !strings.HasSuffix(string(text), string(f.Data)) {
 				t.Errorf("the copy of %s differs from the applied manifest: %v", f.Path, err)
 			}
 		}

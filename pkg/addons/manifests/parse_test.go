@@ -77,7 +77,8 @@ func TestScan(t *testing.T) {
 	if err := os.Symlink("b.yaml", filepath.Join(dir, "link.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	files, _, err := scan(dir, newHashes())
+	found, _, err := scan(dir, newHashes())
+	files := found.files
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,8 +94,8 @@ func TestScan(t *testing.T) {
 	if files[0].Hash == "" || files[0].Hash != files[2].Hash {
 		t.Errorf("hashes of equal files: %q, %q", files[0].Hash, files[2].Hash)
 	}
-	if files, _, err := scan(filepath.Join(dir, "missing"), newHashes()); err != nil || len(files) > 0 {
-		t.Errorf("missing directory: %v, %v", files, err)
+	if found, _, err := scan(filepath.Join(dir, "missing"), newHashes()); err != nil || len(found.files) > 0 {
+		t.Errorf("missing directory: %v, %v", found, err)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/apis"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/health"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/memory"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
@@ -78,7 +79,7 @@ type Reconciler struct {
 // New returns a Reconciler for the manifests directory of this server. The kubeconfig must have
 // administrator rights.
 func New(cfg config.Config, kubeconfig string) *Reconciler {
-	return newReconciler(cfg, kubeconfig, cfg.Node.Name, &directory{paths: cfg.Paths(), hashes: newHashes()})
+	return newReconciler(cfg, kubeconfig, cfg.Node.Name, &directory{paths: cfg.Paths(), hashes: newHashes(), firstHashes: map[string]string{}})
 }
 
 func newReconciler(cfg config.Config, kubeconfig, server string, s source) *Reconciler {
@@ -178,6 +179,9 @@ func levelOf(err error) logrus.Level {
 // retried.
 func (r *Reconciler) readAndReconcile(ctx context.Context) (incomplete bool, err error) {
 	files, err := r.source.read()
+	if d, isDirectory := r.source.(*directory); isDirectory && err == nil {
+		health.Report(ctx, health.InputIgnored, d.ignored())
+	}
 	if err == nil {
 		incomplete, err = r.reconcile(ctx, files)
 	}

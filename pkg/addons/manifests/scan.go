@@ -40,11 +40,17 @@ func (f File) content() ([]byte, error) {
 
 const skipSuffix = ".skip"
 
-// scan finds all manifests in dir and its subdirectories, in alphabetical order. It also returns
-// the mount point of each subdirectory, "." for the mount of dir itself. A missing directory is
-// empty.
-func scan(dir string, h *hashes) (files []File, mounts map[string]string, err error) {
+// listing is what a manifests directory contains, in alphabetical order.
+type listing struct {
+	files []File
+	skips []File // whose names end in skipSuffix
+}
+
+// scan finds all manifests in dir and its subdirectories. It also returns the mount point of each
+// subdirectory, "." for the mount of dir itself. A missing directory is empty.
+func scan(dir string, h *hashes) (found listing, mounts map[string]string, err error) {
 	h.startScan()
+	var files []File
 	skip := map[string]bool{}
 	mounts = map[string]string{}
 	if real, err := filepath.EvalSymlinks(dir); err == nil {
@@ -79,6 +85,7 @@ func scan(dir string, h *hashes) (files []File, mounts map[string]string, err er
 		}
 		if name, ok := strings.CutSuffix(rel, skipSuffix); ok {
 			skip[name] = true
+			found.skips = append(found.skips, inspect(path, rel, h))
 			return nil
 		}
 		if inputdir.Manifests.Reads(rel) {
@@ -87,16 +94,15 @@ func scan(dir string, h *hashes) (files []File, mounts map[string]string, err er
 		return nil
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("read manifests directory: %w", err)
+		return listing{}, nil, fmt.Errorf("read manifests directory: %w", err)
 	}
-	kept := files[:0]
 	for _, f := range files {
 		f.Skipped = skip[f.Path]
 		if !errors.Is(f.Err, fs.ErrNotExist) {
-			kept = append(kept, f)
+			found.files = append(found.files, f)
 		}
 	}
-	return kept, mounts, nil
+	return found, mounts, nil
 }
 
 // isMountPoint reports whether a file system is mounted on a directory. Before Linux 5.8, it misses a

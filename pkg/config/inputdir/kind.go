@@ -10,6 +10,7 @@ type Kind struct {
 	endings   []string
 	anyCase   bool // of the endings
 	recursive bool // subdirectories are read, but not links to directories
+	skips     bool // a file NAME.skip disables the file NAME
 }
 
 // The kinds of directories.
@@ -17,7 +18,7 @@ var (
 	Settings   = Kind{endings: []string{".yaml", ".yml"}}
 	Containerd = Kind{endings: []string{".toml"}}
 	Kubelet    = Kind{endings: []string{".conf"}, recursive: true}
-	Manifests  = Kind{endings: []string{".yaml", ".yml", ".json"}, anyCase: true, recursive: true}
+	Manifests  = Kind{endings: []string{".yaml", ".yml", ".json"}, anyCase: true, recursive: true, skips: true}
 	Images     = Kind{endings: []string{".tar", ".tar.gz", ".tgz", ".tar.zst"}}
 	Charts     = Kind{endings: []string{".tgz"}}
 )

@@ -51,6 +51,10 @@ func (k Kind) unreadIn(dir string) []error {
 	var problems []error
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
+		if k.failsToSkip(path) {
+			const remedy = "delete it, and add .disabled to the name of the other file"
+			problems = append(problems, health.Ignored(path, "only manifests can be skipped in this way", remedy))
+		}
 		if setAside.MatchString(e.Name()) {
 			continue
 		}
@@ -63,6 +67,16 @@ func (k Kind) unreadIn(dir string) []error {
 		}
 	}
 	return problems
+}
+
+// failsToSkip reports whether a path is the .skip file of a file that kelp reads all the same.
+func (k Kind) failsToSkip(path string) bool {
+	other, isSkip := strings.CutSuffix(path, ".skip")
+	if !isSkip || k.skips || !k.Reads(other) {
+		return false
+	}
+	_, err := os.Stat(other)
+	return err == nil
 }
 
 // check returns a problem if kelp skips a file. The reader reports one that it fails to read.
@@ -78,7 +92,8 @@ func (k Kind) check(path string) error {
 	case k.Reads(path):
 		return nil
 	case strings.Contains(filepath.Base(path), ReplacedMark):
-		return health.Ignored(path, "it had the name of a packaged manifest, so kelp has renamed it", "give it a name of its own, or add .bak to its name")
+		return health.Ignored(path, "it had the name of a packaged manifest, so kelp has renamed it",
+			"give it a name of its own, or store its changes as a patch in the ConfigMap kube-system/packaged-components, and delete it")
 	}
 	return health.Ignored(path, "its name does not end in "+strings.Join(k.endings, " or "), "rename it; if kelp should not read it, add .bak to its name")
 }

@@ -39,6 +39,7 @@ func TestSkippedFilesAreNamed(t *testing.T) {
 		{Settings, []string{"a.yaml", "b.yml", "a.yaml.bak", ".a.swp", "a.yaml~", "README", "c.yaml -> a.yaml"}, ""},
 		{Settings, []string{"10-s3.conf"}, "10-s3.conf is ignored: its name does not end in .yaml or .yml"},
 		{Settings, []string{"sub/a.yaml"}, "sub is ignored: kelp does not read subdirectories"},
+		{Settings, []string{"a.yaml", "a.yaml.skip", "b.yaml.skip"}, "a.yaml.skip is ignored: only manifests can be skipped"},
 		{Containerd, []string{"config.toml.tmpl"}, "config.toml.tmpl is ignored"},
 		{Kubelet, []string{"sub/a.conf", "sub/pods.yaml"}, "sub/pods.yaml is ignored"},
 		{Images, []string{"a.tar.zst", "a.tar.xz"}, "a.tar.xz is ignored"},
