@@ -34,6 +34,7 @@ func validateConfig(c *cli.Context) error {
 	if _, err := os.Lstat(file); errors.Is(err, os.ErrNotExist) && atomicfile.Exists(config.DropIns(file)) {
 		opts.Replacement = &config.Text{Name: file} // kelp starts with drop-ins alone
 	}
+	warnOfLostLines(c.App.ErrWriter, "/")
 	cfg, origins, err := buildConfig(opts)
 	var missing *config.MissingAddressError
 	if err != nil && !errors.As(err, &missing) {

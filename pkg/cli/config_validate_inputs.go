@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/urfave/cli/v2"
@@ -44,4 +45,12 @@ func checkInputs(c *cli.Context, opts config.LoadOptions, cfg config.Config, ori
 		mistakes = append(mistakes, reload.Locate(m.Err, cfg, origins))
 	}
 	return errors.Join(mistakes...)
+}
+
+// warnOfLostLines prints the lines of the environment file that systemd skips or misreads. Root is the
+// directory that contains /etc and /run.
+func warnOfLostLines(w io.Writer, root string) {
+	for _, p := range reload.LostLines(root) {
+		fmt.Fprintf(w, "warning: %s\nhint: %s\n", p.Cause, p.Remedy)
+	}
 }

@@ -27,3 +27,22 @@ func TestValidateKnowsTheInputsOfTheNode(t *testing.T) {
 		}
 	}
 }
+
+func TestValidateWarnsOfLostLines(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	for _, dir := range []string{"run/systemd/system", "etc/kelp"} {
+		if err := os.MkdirAll(filepath.Join(root, dir), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.WriteFile(filepath.Join(root, "etc/kelp/kelp.env"), []byte("A=1\nexport B=2\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	warnOfLostLines(&out, root)
+	const want = "warning: line 2 of /etc/kelp/kelp.env starts with export, so systemd skips it\nhint: remove that word, and restart kelp\n"
+	if out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}

@@ -24,7 +24,7 @@ func TestVariablesWithoutEffectAreReportedWithoutTheirValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := fmt.Sprint(unusedVariables(root, []string{"CONTAINERD_HTTPS_PROXY=http://me:#canary@proxy"}))
-	for _, want := range []string{"CONTAINERD_HTTPS_PROXY is not a URL", "HTTPS_PROXY in /etc/kelp/kelp.env is ignored"} {
+	for _, want := range []string{"CONTAINERD_HTTPS_PROXY is not a URL", "line 3 of /etc/kelp/kelp.env starts with export"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
