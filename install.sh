@@ -164,6 +164,13 @@ check_variables() {
 	fi
 }
 
+# check_after_token WORD fails if the word after the token belongs to no flag. kelp names other such words,
+# but it cannot know that this one may be a part of the token.
+check_after_token() {
+	case $1 in -?* | server | agent) return 0 ;; esac
+	die "unexpected argument after --token, which is not shown because it may be a secret: write each flag as --flag=value, and quote a value with spaces"
+}
+
 # set_role sets role from the first argument. Without it, the role is agent if KELP_URL is set or
 # an agent is installed, else server. It sets given to yes if there are settings, and former to the
 # service of the other role if that is installed.
@@ -893,12 +900,16 @@ main() {
 	count=$#
 	while [ "$count" -gt 0 ]; do
 		case $1 in
-		--token=* | -t=*) export KELP_TOKEN="${1#*=}" ;;
+		--token=* | -t=*)
+			export KELP_TOKEN="${1#*=}"
+			[ "$count" -le 1 ] || check_after_token "$2"
+			;;
 		--token | -t)
 			[ "$count" -gt 1 ] || die "$1 has no value"
 			export KELP_TOKEN="$2"
 			shift
 			count=$((count - 1))
+			[ "$count" -le 1 ] || check_after_token "$2"
 			;;
 		*) set -- "$@" "$1" ;;
 		esac

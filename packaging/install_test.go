@@ -234,3 +234,20 @@ stage() { :; }; installed() { test -e $settings; }; `
 		}
 	}
 }
+
+func TestInstallDoesNotPrintAWordAfterTheToken(t *testing.T) {
+	t.Parallel()
+	const main = `become_root() { echo "accepted $*"; exit; }; main `
+	for line, want := range map[string]string{
+		"--disable a --token b canary": "unexpected argument after --token",
+		"--token= canary":              "unexpected argument after --token",
+		"--token canary server":        "accepted server\n",
+		"server -t=canary --debug":     "accepted server --debug\n",
+		"server --token canary":        "accepted server\n",
+	} {
+		got, err := runInstall(t, main+line)
+		if !strings.Contains(got, want) || strings.Contains(got, "canary") || (err == nil) != strings.HasPrefix(want, "accepted") {
+			t.Errorf("%s: got %q and %v, want %q", line, got, err, want)
+		}
+	}
+}

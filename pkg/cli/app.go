@@ -156,6 +156,7 @@ func isDaemon(args []string) bool {
 
 // execute runs a command line, with flags before or after the arguments.
 func execute(ctx context.Context, app *cli.App, args []string) error {
+	app.Metadata = map[string]any{typedLine: args}
 	return app.RunContext(ctx, flagsFirst(app, args))
 }
 

@@ -184,7 +184,7 @@ func TestConfigWriteRejectsInvalidSettings(t *testing.T) {
 		"overlaps":        {"--service-cidr=10.42.0.0/24", "--node-ip=192.0.2.7"},
 		"omit --config":   {"--config=/etc/other.yaml"},
 		"unknown flag":    {"--restore=x"},
-		"takes one file,": {"a"},
+		"takes one file,": {"--node-name"},
 	} {
 		path := filepath.Join(t.TempDir(), "new.yaml")
 		if _, err := run(t, append(append([]string{"config", "write"}, args...), path)...); err == nil || !strings.Contains(err.Error(), want) {

@@ -14,6 +14,7 @@ import (
 // configWriteCommand is for install.sh, which stores the flags and variables that it gets in a
 // configuration file.
 func configWriteCommand() *cli.Command {
+	example := "kelp config write --node-label=disk=ssd " + filepath.Join(config.DefaultFile+".d", "50-labels.yaml")
 	return &cli.Command{
 		Name: "write", Usage: "Write settings from options and KELP_ variables to a configuration file", ArgsUsage: "FILE",
 		Description: `Writes only the settings that are given, and reads no other file. FILE gets the mode 0600, because
@@ -23,7 +24,7 @@ Examples:
   # Write a file with one setting
   kelp config write --node-label disk=ssd /etc/kelp/config.yaml.d/50-labels.yaml`,
 		Flags:  withConfigFlags(),
-		Action: takesOne("file, after the flags", "kelp config write --node-label=disk=ssd "+filepath.Join(config.DefaultFile+".d", "50-labels.yaml"), writeConfig),
+		Action: withoutStrayWords(takesOne("file, after the flags", example, writeConfig)),
 	}
 }
 

@@ -15,6 +15,8 @@ var (
 	secretKey = regexp.MustCompile(`(?i)(tok\w*|secret\w*|passw\w*|key|endpoint|webhook|heartbeat)["']?\s*[:=]`)
 	// credentialsKey matches the keys for credentials in registries.yaml.
 	credentialsKey = regexp.MustCompile(`(?i)\b(auths?|password|\w*token)["']?\s*:`)
+	// opaqueWord matches a word that may be a generated secret, or a URL that contains one.
+	opaqueWord = regexp.MustCompile(`[A-Za-z0-9+]{16}|.{64}|@|://.*[/?].`)
 )
 
 // SettingsContainSecret reports whether a configuration file contains a secret, also one that a later source
@@ -60,3 +62,16 @@ func RegistriesContainSecret(data []byte) bool {
 
 // looksSecret reports whether a text contains a join token, a private key or a URL with a password.
 func looksSecret(text string) bool { return printable.Redact(text) != text }
+
+// MayBeSecret reports whether a word of a command line must not be printed. Before contains the last flag
+// in front of the word, and the value of that flag.
+func MayBeSecret(before []string, word string) bool {
+	for _, earlier := range before {
+		name, _, _ := strings.Cut(strings.TrimLeft(earlier, "-"), "=")
+		f, _ := FieldByFlag(name)
+		if f.Secret || secretName.MatchString(name) || secretName.MatchString(strings.TrimRight(earlier, "=")) {
+			return true
+		}
+	}
+	return secretKey.MatchString(word) || opaqueWord.MatchString(word) || looksSecret(word)
+}
