@@ -163,6 +163,11 @@
   node: agent-1
   cause: 'kelp needs a restart: the time zone of the host has changed, and the schedules of CronJobs and snapshots still use the old one'
 - code: input-ignored
+  object: line 3 of /etc/kelp/kelp.env
+  node: server-1
+  cause: line 3 of /etc/kelp/kelp.env starts with export, so systemd skips it
+  remedy: remove that word, and restart kelp
+- code: input-ignored
   object: /etc/kelp/config.yml
   node: server-1
   cause: '/etc/kelp/config.yml is ignored: kelp reads only /etc/kelp/config.yaml'

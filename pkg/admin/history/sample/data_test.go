@@ -63,7 +63,7 @@ func TestDeletedClaimIsOneEvent(t *testing.T) {
 
 func TestEachRestoreIsOneEvent(t *testing.T) {
 	in := cluster(0)
-	in.DataChanges = []volumes.DataChange{{ID: "1", Claim: "shop/data", Time: noon, Text: "was restored", Replaced: true}}
+	in.Volumes.Changes = []volumes.DataChange{{ID: "1", Claim: "shop/data", Time: noon, Text: "was restored", Replaced: true}}
 	in.Epoch = fencing.Epoch{}.Next("restore", "a", noon)
 	want := []string{
 		"warning shop/data was restored; this replaced its data, see: kelp volume list shop/data",
