@@ -41,6 +41,7 @@ var Tested = map[string][]string{
 
 // Untested has the other kinds, by the reason why no scenario takes them from the doctor's output.
 var Untested = map[string][]string{
-	"test hosts have no kernel log of their own":  {"dmesg"},
-	"needs a containerd that hangs, but not kelp": {"kelp crictl info"},
+	"test hosts have no kernel log of their own":   {"dmesg"},
+	"needs an application that fails after a move": {"kelp volume move"},
+	"needs a containerd that hangs, but not kelp":  {"kelp crictl info"},
 }

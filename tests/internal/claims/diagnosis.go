@@ -2,7 +2,7 @@ package claims
 
 // diagnosis has the scenarios about status, the doctor, alerts and metrics.
 var diagnosis = []Claim{
-	{Name: "TestStatus", Packages: []string{"pkg/admin/issue", "pkg/admin/judge", "pkg/admin/status", "pkg/process/localapi"}},
+	{Name: "TestStatus", Packages: []string{"pkg/admin/observe", "pkg/admin/checks", "pkg/admin/issue", "pkg/admin/judge", "pkg/admin/status", "pkg/process/localapi"}},
 	{Name: "TestClusterStatus", Packages: []string{"pkg/admin/observe", "pkg/admin/status", "pkg/admin/observe/objects"}},
 	{Name: "TestCommandsWithKubeconfig", Packages: []string{"pkg/admin/remote", "pkg/admin/status"}},
 	{Name: "TestDashboard", Packages: []string{"pkg/admin/history/dashboard", "pkg/admin/history/display", "pkg/admin/history/terminal"}},

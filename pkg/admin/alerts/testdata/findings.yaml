@@ -210,9 +210,12 @@
   text: 'the clock says 1970-01-01, but this kelp was built on 2027-01-04: new certificates would expire as soon as the clock is set'
   next:
   - 'set the clock, or wait for chrony or systemd-timesyncd: systemd restarts kelp'
-- level: unknown
+- level: warning
   subject: cluster
-  text: 'cannot list snapshots: no answer came in time'
+  text: <Kustomization> flux-system/apps has not been ready for 3h
+  cause: <kustomization path not found>
+  next:
+  - kelp kubectl -n flux-system describe <kustomizations.kustomize.toolkit.fluxcd.io apps>
 - level: warning
   subject: cluster
   text: kelp ignores a part of Deployment shop/web
@@ -1576,6 +1579,12 @@
   cause: the certificate in the Secret shop/tls is only for shop.test
   next:
   - kelp kubectl -n shop describe ingress web
+- level: warning
+  subject: services
+  text: Ingress shop/web lacks its certificate, so the gateway uses a certificate of its own, and 2 more like this
+  cause: cert-manager has put no valid certificate into the Secret shop/tls
+  next:
+  - 'check the name of its issuer, and the Certificate: kelp kubectl -n shop describe certificates'
 - level: problem
   subject: services
   text: Ingress shop/web is not served
@@ -1746,6 +1755,14 @@
   - Ingress shop/gitea
   next:
   - kelp kubectl -n shop describe service <gitea>
+- level: problem
+  subject: services
+  text: shop.example.com cannot check the logins of its visitors
+  cause: Service auth/login does not exist
+  details:
+  - Ingress shop/web
+  next:
+  - kelp kubectl -n shop describe ingress web
 - level: problem
   subject: services
   text: shop.example.com cannot be reached

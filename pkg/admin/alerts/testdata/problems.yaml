@@ -238,8 +238,8 @@
 - code: object-not-ready
   object: Kustomization/flux-system/apps
   severity: warning
-  cause: 'Kustomization flux-system/apps is not ready: BuildFailed'
-  remedy: kelp kubectl -n flux-system describe kustomizations.kustomize.toolkit.fluxcd.io apps
+  cause: '<Kustomization> flux-system/apps is not ready: <BuildFailed>'
+  remedy: kelp kubectl -n flux-system describe <kustomizations.kustomize.toolkit.fluxcd.io apps>
 - code: rollout-stuck
   object: Deployment/gitea/gitea
   severity: warning
