@@ -19,6 +19,8 @@ type DataChange struct {
 	Began, Time time.Time
 	// Action is restore, undelete, import or move. From is the node that a move has left.
 	Action, From string
+	// WasFailing is set if the application did not work before it.
+	WasFailing bool
 	// Text follows the name of the claim, and says where the data came from.
 	Text string
 	// Replaced is set if the claim had other data before.
@@ -55,6 +57,7 @@ func changesData(op operation.Operation) bool {
 func dataChangeOf(op operation.Operation) DataChange {
 	t := op.Transfer
 	c := DataChange{ID: op.ID, Claim: t.Claim, Began: op.Submitted, Time: op.Finished, Action: strings.ToLower(string(op.Kind))}
+	c.WasFailing = t.WasFailing
 	if op.Kind == operation.Move {
 		c.From = t.Source
 		c.Text = fmt.Sprintf("was moved from node %s to node %s", t.Source, t.Target)

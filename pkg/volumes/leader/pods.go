@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -12,6 +13,7 @@ import (
 	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 
 	"github.com/kelp-project/kelp/pkg/internal/poll"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/scheduling"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
@@ -29,6 +31,9 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 		isFinished := podutil.IsPodTerminal(&p) && p.DeletionTimestamp == nil // its deletion needs no kubelet
 		return p.Spec.NodeName == "" || !on(p.Spec.NodeName) || !scheduling.Mounts(&p, m.Claim) || isFinished
 	})
+	if m.Step == operation.StepStop && m.Stopped.IsZero() && slices.ContainsFunc(pods, isFailing) {
+		m.WasFailing = true
+	}
 	for _, pod := range pods {
 		if metav1.GetControllerOf(&pod) == nil && pod.DeletionTimestamp == nil && !slices.ContainsFunc(m.Pods, func(p corev1.Pod) bool { return p.Name == pod.Name }) {
 			m.Pods = append(slices.Clone(m.Pods), templateOf(pod))
@@ -66,6 +71,16 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 		}
 	}
 	return nil
+}
+
+// isFailing reports whether a pod has started, and is not ready or has just been restarted.
+func isFailing(p corev1.Pod) bool {
+	return p.DeletionTimestamp == nil && slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
+		last := c.LastTerminationState.Terminated
+		hasJustEnded := last != nil && time.Since(last.FinishedAt.Time) < time.Minute
+		hasStarted := c.State.Waiting == nil || last != nil
+		return hasJustEnded || hasStarted && !c.Ready
+	})
 }
 
 // cannotHaveStarted reports whether a pod has only waited for the old directory, which is held and was found

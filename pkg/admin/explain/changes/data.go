@@ -7,10 +7,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 )
 
-// changesOfData returns what kelp has done to the volume of a claim.
+// changesOfData returns what kelp has done to the volume of a claim. That restarts the pods, so a failure seems to begin
+// with it. If the pods had failed before, it was an attempt at a repair, and does not count.
 func (g *graph) changesOfData(n *node) (list []change) {
 	for i := range g.Volumes.Changes {
-		if d := &g.Volumes.Changes[i]; n.Name.Kind == claim && d.Claim == n.Name.Namespace+"/"+n.Name.Name {
+		if d := &g.Volumes.Changes[i]; n.Name.Kind == claim && d.Claim == n.Name.Namespace+"/"+n.Name.Name && !d.WasFailing {
 			list = append(list, change{object: n, action: refilled, at: d.Began, latest: d.Time, data: d})
 		}
 	}
@@ -30,7 +31,7 @@ func describeData(d *volumes.DataChange, when string) string {
 // takes back the last change.
 func (g *graph) wayBackOfData(c change) string {
 	d := c.data
-	isLast := !slices.ContainsFunc(g.changesOfData(c.object), func(other change) bool { return other.at.After(c.at) })
+	isLast := !slices.ContainsFunc(g.Volumes.Changes, func(other volumes.DataChange) bool { return other.Claim == d.Claim && other.Began.After(d.Began) })
 	switch {
 	case !isLast:
 		return "go back: choose an earlier copy of the data from: " + suggest.Command("kelp", "volume", "list", d.Claim)

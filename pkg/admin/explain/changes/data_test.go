@@ -39,5 +39,11 @@ func TestWhatKelpDoesToAVolumeIsAChange(t *testing.T) {
 		if f.Since != since || len(f.Next) != 1 || !strings.HasSuffix(f.Next[0], command) {
 			t.Errorf("got %q and %q, want %q", f.Since, f.Next, want)
 		}
+		repair := volumes.DataChange{Claim: d.Claim, Action: "restore", Replaced: true, WasFailing: true, Began: d.Began.Add(30 * time.Second), Time: d.Time}
+		e.Volumes.Changes = append(e.Volumes.Changes, repair)
+		f = AddToFindings(e, []issue.Issue{{Level: issue.Problem, About: named("Pod shop/db")}})[0]
+		if f.Since != since || len(f.Next) != 1 || !strings.HasSuffix(f.Next[0], "kelp volume list shop/data") {
+			t.Errorf("after an attempt at a repair: got %q and %q", f.Since, f.Next)
+		}
 	}
 }

@@ -103,6 +103,8 @@ type Transfer struct {
 	Pair string `json:"pair,omitempty"`
 	// Stopped is when the pods had stopped, by the clock of the leader.
 	Stopped time.Time `json:"stopped,omitzero"`
+	// WasFailing is set if a pod with the claim did not work when the transfer stopped it.
+	WasFailing bool `json:"wasFailing,omitempty"`
 	// Pods are the deleted pods that no controller creates again.
 	Pods []corev1.Pod `json:"pods,omitempty"`
 	// Saved is the PersistentVolume, while it is re-created.
