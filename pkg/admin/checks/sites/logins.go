@@ -17,7 +17,9 @@ func (x *backends) checkLogins(w objects.Website) (outages []issue.Issue) {
 		}
 		switch breaks := references.Follow(&x.Cluster, []references.Link{link}); {
 		case len(breaks) > 0:
-			outages = append(outages, issue.NewProblem(issue.SubjectServices, text, breaks[0].Fault, append(breaks[0].Advice, Describe(w.Report))...))
+			f := issue.NewProblem(issue.SubjectServices, text, breaks[0].Fault, append(breaks[0].Advice, Describe(w.Report))...)
+			f.Root = link.To.ID()
+			outages = append(outages, f)
 		case s != nil && observe.HasBackends(s) && !x.usesCustomSlices(s) && !x.Lacks("pods") && len(x.pods.ReadyPodsOf(s)) == 0:
 			f := x.withoutEndpoints(s)
 			f.Text = text

@@ -87,15 +87,10 @@ func (x *backends) whyNotReady(s *corev1.Service, p *corev1.Pod) string {
 // likelySelectors returns the selector of a Service with the values of each running pod that has no Service.
 func (x *backends) likelySelectors(s *corev1.Service) []string {
 	found := sets.New[string]()
-	taken := sets.New[*corev1.Pod]()
-	for i := range x.Cluster.Services {
-		if other := &x.Cluster.Services[i]; other.Namespace == s.Namespace {
-			taken.Insert(x.pods.SelectedBy(other)...)
-		}
-	}
+	taken := x.podsWithService(s.Namespace)
 	for i := range x.Cluster.Pods {
 		p := &x.Cluster.Pods[i]
-		if p.Namespace != s.Namespace || p.Status.Phase != corev1.PodRunning || objects.ControllerOf(p).Kind == "Job" || taken.Has(p) {
+		if !mayNeedService(p, s.Namespace) || taken.Has(p) {
 			continue
 		}
 		values := labels.Set{}
@@ -155,26 +150,46 @@ func describeEmpty(s *corev1.Service) issue.Issue {
 }
 
 // mayBeIdle reports whether a Service looks like one for a role that no pod has at the moment. An operator owns it, or
-// its selector differs in only one label from a pod that another Service selects.
+// its selector differs in only one label from some pods, and all of these have another Service.
 func (x *backends) mayBeIdle(s *corev1.Service) bool {
 	if objects.ControllerOf(s).Kind != "" {
 		return true
 	}
-	for _, other := range x.services {
-		if other.Namespace != s.Namespace {
+	served := x.podsWithService(s.Namespace)
+	hasSibling := false
+	for i := range x.Cluster.Pods {
+		p := &x.Cluster.Pods[i]
+		if !mayNeedService(p, s.Namespace) || !differsInOneLabel(s.Spec.Selector, p.Labels) {
 			continue
 		}
-		for _, p := range x.pods.SelectedBy(other) {
-			same := 0
-			for key, value := range s.Spec.Selector {
-				if p.Labels[key] == value {
-					same++
-				}
-			}
-			if same > 0 && same == len(s.Spec.Selector)-1 {
-				return true
-			}
+		if !served.Has(p) {
+			return false
+		}
+		hasSibling = true
+	}
+	return hasSibling
+}
+
+func differsInOneLabel(selector, labels map[string]string) bool {
+	same := 0
+	for key, value := range selector {
+		if labels[key] == value {
+			same++
 		}
 	}
-	return false
+	return same > 0 && same == len(selector)-1
+}
+
+func mayNeedService(p *corev1.Pod, namespace string) bool {
+	return p.Namespace == namespace && p.Status.Phase == corev1.PodRunning && objects.ControllerOf(p).Kind != "Job"
+}
+
+func (x *backends) podsWithService(namespace string) sets.Set[*corev1.Pod] {
+	taken := sets.New[*corev1.Pod]()
+	for i := range x.Cluster.Services {
+		if s := &x.Cluster.Services[i]; s.Namespace == namespace {
+			taken.Insert(x.pods.SelectedBy(s)...)
+		}
+	}
+	return taken
 }
