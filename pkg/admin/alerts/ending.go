@@ -43,7 +43,7 @@ func (v view) awaitsSuccess(a alert) bool {
 	switch {
 	case isOfSchedule(a.Code):
 		return !v.survey.SnapshotsOff && !v.survey.LastSnapshot.After(a.LastSnapshot)
-	case slices.ContainsFunc(v.survey.Undecided, func(f issue.Issue) bool { return f.Code == a.Code && cmp.Or(f.Object, a.Object) == a.Object }):
+	case v.isUndecided(a):
 		return true
 	case a.Code == health.VolumeRecreated: // a new leader cannot see the trash of a silent node
 		return slices.ContainsFunc(v.machines.List, func(m observe.Machine) bool { return m.Err != "" })
@@ -52,6 +52,11 @@ func (v view) awaitsSuccess(a alert) bool {
 		return unvisited && newestPod.Before(a.Started)
 	}
 	return false
+}
+
+// isUndecided reports whether the check of an alert can neither confirm its problem nor rule it out.
+func (v view) isUndecided(a alert) bool {
+	return slices.ContainsFunc(v.survey.Undecided, func(f issue.Issue) bool { return f.Code == a.Code && cmp.Or(f.Object, a.Object) == a.Object })
 }
 
 // hasChecked reports whether a machine has answered, and has completed the check that finds the problem

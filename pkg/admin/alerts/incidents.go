@@ -115,9 +115,10 @@ func (l ledger) track(v view, problems map[string]alert, states map[record.Key]p
 		}
 		isOpen := state == period.Starting || state == period.Unknown
 		works := state == period.Ready && a.Source == fromSurvey
+		isUnproven := v.isUndecided(a) || !v.hasLookedFor(a)
 		switch {
 		case !a.firing():
-		case isPresent, isOpen, !works && !v.hasLookedFor(a):
+		case isPresent, isOpen, !works && isUnproven:
 			count[a.Code]++
 		default:
 			a.Ended = now

@@ -19,7 +19,7 @@ import (
 var shop = objects.Name{Kind: "Ingress", Namespace: "shop", Name: "web"}
 
 // trackMinutes returns the records after one minute for each letter: f is a failing site, r a ready one, u one that
-// could not be checked, g one that is gone, and b a list that lacks it because of an error.
+// could not be checked, g one that is gone, t one that tries again, and b a list that lacks it because of an error.
 func trackMinutes(minutes string, summary func() string) (list []period.Incident) {
 	l := ledger{}
 	records := map[time.Time]period.Incident{}
@@ -35,6 +35,8 @@ func trackMinutes(minutes string, summary func() string) (list []period.Incident
 			states[key] = period.Ready
 		case 'u':
 			states[key] = period.Unknown
+		case 't':
+			v.survey.Undecided = []issue.Issue{issue.Undecided(issue.SiteDown, shop.ID())}
 		case 'b':
 			v.survey.Checked = nil
 		}
@@ -55,7 +57,7 @@ func spans(list []period.Incident) (text string) {
 
 func TestIncidentEndsOnlyOnEvidence(t *testing.T) {
 	t.Parallel()
-	for minutes, want := range map[string]string{"rfr": "2-3ready", "ffuufr": "1-6ready", "fub": "1-0", "fbg": "1-3", "frf": "1-2ready 3-0"} {
+	for minutes, want := range map[string]string{"rfr": "2-3ready", "ffuufr": "1-6ready", "fub": "1-0", "ftf": "1-0", "fbg": "1-3", "frf": "1-2ready 3-0"} {
 		if got := spans(trackMinutes(minutes, func() string { return "is down" })); got != want {
 			t.Errorf("%s: got %q, want %q", minutes, got, want)
 		}

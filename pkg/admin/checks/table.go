@@ -90,7 +90,7 @@ var All = []Check{
 	{addons.CheckCharts, OfApplications, needs{"helmcharts", "helmchartconfigs"}, nil},
 	{addons.CheckAnnotations, OfApplications, needs{"namespaces"}, nil},
 	{addons.CheckAbsent, OfApplications, needs{"deployments", "pods"}, nil},
-	{addons.CheckConditions, OfApplications, needs{"conditions"}, codes{issue.ObjectNotReady}},
+	{addons.CheckConditions, OfApplications, needs{"conditions", "events"}, codes{issue.ObjectNotReady}},
 	{refusals.Check, ClusterAdvice, needs{"refusals"}, nil},
 	{backups.CheckSnapshots, OfCluster, needs{"snapshots"}, codes{health.SnapshotOverdue}},
 

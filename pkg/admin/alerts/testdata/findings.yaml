@@ -212,7 +212,7 @@
   - 'set the clock, or wait for chrony or systemd-timesyncd: systemd restarts kelp'
 - level: warning
   subject: cluster
-  text: <Kustomization> flux-system/apps has not been ready for 3h
+  text: <Kustomization> flux-system/apps has been failing for 3h
   cause: <kustomization path not found>
   next:
   - kelp kubectl -n flux-system describe <kustomizations.kustomize.toolkit.fluxcd.io apps>

@@ -39,7 +39,7 @@ func (k Key) Compare(other Key) int {
 // Namespace returns that of a site, a Service, a workload or a claim, or else "".
 func (k Key) Namespace() string {
 	parts := strings.Split(k.Name, "/")
-	beginsWithKind := k.Kind == period.KindSite || k.Kind == period.KindService || k.Kind == period.KindWorkload
+	beginsWithKind := k.Kind == "" || k.Kind == period.KindSite || k.Kind == period.KindService || k.Kind == period.KindWorkload
 	switch {
 	case k.Kind == period.KindClaim && len(parts) > 1:
 		return parts[0]
