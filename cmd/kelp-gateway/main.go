@@ -67,6 +67,8 @@ func run(ctx context.Context) error {
 	options.DisableProbes = *disableProbes
 	if *accessLog {
 		options.AccessLog = os.Stdout
+	} else {
+		options.TroubleLog = os.Stdout
 	}
 	return proxy.Run(ctx, options)
 }

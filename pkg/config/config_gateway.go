@@ -4,7 +4,7 @@ import "net/netip"
 
 // Gateway configures the pods that serve Ingresses and Gateways.
 type Gateway struct {
-	// Log each request in the gateway pods.
+	// Log each request in the gateway pods, not only the failed and slow ones.
 	AccessLog bool `yaml:"accessLog" flag:"gateway-access-log" scope:"cluster" change:"live"`
 
 	// CIDRs of proxies in front of the nodes, from which the gateway accepts X-Forwarded-For.

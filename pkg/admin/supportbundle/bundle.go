@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"regexp"
 	"strings"
 	"time"
 
@@ -167,18 +168,23 @@ const (
 	maxLogBytes = 1 << 20
 )
 
-// addPodLogs adds the logs of the pods in kube-system, and of the gateway unless they contain the
-// requests of users.
+// requestLine matches the lines with which the gateway logs requests. All its other lines are plain text.
+var requestLine = regexp.MustCompile(`(?m)^\S+ \{.*\n?`)
+
+// addPodLogs adds the logs of the pods in kube-system, and those of the gateway without the requests of visitors.
 func (b *bundle) addPodLogs(ctx context.Context, client objects.Client, e observe.Evidence) {
 	lines, size := int64(maxLogLines), int64(maxLogBytes)
 	for _, p := range e.Cluster.Pods {
-		if p.Namespace != metav1.NamespaceSystem && (p.Namespace != routing.Namespace || e.Config.Gateway.AccessLog) {
+		if p.Namespace != metav1.NamespaceSystem && p.Namespace != routing.Namespace {
 			continue
 		}
 		for _, container := range p.Spec.Containers {
 			ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 			text, err := client.Kube.CoreV1().Pods(p.Namespace).GetLogs(p.Name, &corev1.PodLogOptions{Container: container.Name, TailLines: &lines, LimitBytes: &size, Timestamps: true}).DoRaw(ctx)
 			cancel()
+			if p.Namespace == routing.Namespace {
+				text = requestLine.ReplaceAll(text, nil)
+			}
 			if err != nil {
 				text = fmt.Append(text, "\n", err, "\n")
 			}

@@ -45,6 +45,8 @@ type Options struct {
 	API *rest.Config
 	// AccessLog receives a line for each request, unless it is nil.
 	AccessLog io.Writer
+	// TroubleLog receives a line for failed and slow requests, unless it is nil.
+	TroubleLog io.Writer
 	// DisableProbes turns off the probes of endpoints that do not respond.
 	DisableProbes bool
 	// TrustedProxies contains the CIDRs of proxies whose headers about clients are correct.
@@ -107,6 +109,11 @@ func (g *gateway) run(ctx context.Context, o Options, watchObjects func(context.
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(o.Host, strconv.Itoa(cmp.Or(o.ManagementPort, routing.ManagementPort))))
 	if err != nil {
 		return fmt.Errorf("listen for health checks: %w", err)
+	}
+	if o.TroubleLog != nil {
+		logging, stopLog := context.WithCancel(background)
+		defer stopLog()
+		go g.metrics.LogTroubles().Run(logging, o.TroubleLog) // the exit must not wait for an output that nobody reads
 	}
 	var serving, watching sync.WaitGroup
 	serving.Go(func() { _ = management.Serve(listener) }) // ends with Close

@@ -1,3 +1,3 @@
-// Package telemetry records the requests of the gateway: as metrics by route, and as lines of JSON if
-// the access log is enabled.
+// Package telemetry records the requests of the gateway: as metrics by route, and as lines of JSON for the
+// failed and slow ones, or for all if the access log is enabled.
 package telemetry

@@ -21,6 +21,8 @@ const noRoute = "none"
 // Metrics contains the metrics of the gateway. Their labels are the routes that exist, such as
 // HTTPRoute/shop/web, and the statuses of responses.
 type Metrics struct {
+	troubles *TroubleLog // or nil
+
 	registry  *prometheus.Registry
 	requests  *prometheus.CounterVec
 	errors    *prometheus.CounterVec
@@ -41,6 +43,8 @@ type Route struct {
 	active    prometheus.Gauge
 	errors    *prometheus.CounterVec
 	created   time.Time
+
+	failed, slow allowance // of the TroubleLog
 
 	mu        sync.Mutex
 	histories map[routing.Reason]*history

@@ -13,7 +13,10 @@ type Recorder struct {
 	http.ResponseWriter
 	request     *http.Request
 	route       *Route
-	log         *AccessLog // or nil
+	log         *AccessLog  // or nil
+	troubles    *TroubleLog // or nil
+	host        string
+	path        requestedPath
 	began       time.Time
 	entry       *entry // nil without access log
 	visit       visit
@@ -29,7 +32,9 @@ type Recorder struct {
 
 // Record returns a Recorder for a request. Call Done after the response.
 func (m *Metrics) Record(w http.ResponseWriter, r *http.Request, log *AccessLog) *Recorder {
-	rec := &Recorder{ResponseWriter: w, request: r, route: m.none, log: log, began: time.Now()}
+	rec := &Recorder{ResponseWriter: w, request: r, route: m.none, log: log, troubles: m.troubles, began: time.Now()}
+	rec.host = r.Host
+	rec.path = requestedPath{r.URL.Path, r.URL.RawPath}
 	if log != nil {
 		rec.entry = newEntry(r, rec.began)
 	}
@@ -90,6 +95,9 @@ func (r *Recorder) Done() {
 	if r.route.name != noRoute {
 		r.route.active.Dec()
 		r.route.end(r, r.ending())
+		if r.troubles != nil {
+			r.troubles.note(r, duration)
+		}
 	}
 	r.route.requests.WithLabelValues(code(r.status)).Inc()
 	if r.status != http.StatusSwitchingProtocols {
