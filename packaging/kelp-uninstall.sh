@@ -65,12 +65,25 @@ announce() {
 	done
 }
 
+# in_other_storage COMMAND runs a command with each directory of volumes that a StorageClass has named.
+in_other_storage() {
+	for record in "$data"/agent/volumes/dirs/*/path; do
+		[ ! -s "$record" ] || "$1" "$(cat "$record")/kelp-storage"
+	done
+}
+
+# announce_volumes DIRECTORY names the data in a storage directory.
+announce_volumes() {
+	announce "the volume" "$1"/pvc-*_*_*
+	announce "the data of an unfinished move or restore in" "$1"/.staging-*
+	is_kept "$1/.trash" || announce "the volume in the trash" "$1"/.trash/*
+}
+
 # confirm names the data that cannot be created again, and asks on a terminal.
 confirm() {
 	announced=no
-	announce "the volume" "$data"/storage/pvc-*_*_*
-	announce "the data of an unfinished move or restore in" "$data"/storage/.staging-*
-	is_kept "$data/storage/.trash" || announce "the volume in the trash" "$data"/storage/.trash/*
+	announce_volumes "$data/storage"
+	in_other_storage announce_volumes
 	announce "the standby copy" "$data"/storage/.standby/receive/*
 	deletes_volumes=$announced
 	announce "the manifests in" "$data/server/manifests"
@@ -203,23 +216,36 @@ release_cni() {
 	say "kept $cni_conf for other software"
 }
 
+# wipe_volumes DIRECTORY deletes kelp's files in a storage directory, and the directory if it is empty then.
+wipe_volumes() {
+	remove "$1"/pvc-*_*_* "$1"/.staging-* "$1/.trash" "$1/.standby" "$1/.kelp-disk-check" "$1/.arrivals" "$1/.shadows"
+	remove "$1"/pvc-*.volume "$1"/pvc-*.stamp "$1"/pvc-*.hold "$1"/pvc-*.pin
+	finish "$1"
+}
+
+# wipe_other_volumes DIRECTORY is wipe_volumes for a disk that may be away.
+wipe_other_volumes() {
+	[ -d "$1" ] || say "kept any volumes in $1, because that directory is missing"
+	wipe_volumes "$1"
+}
+
 # wipe_data deletes kelp's files in the data directory, and the directory if it is empty then.
 wipe_data() {
+	in_other_storage wipe_other_volumes
 	wipe "$data/server/db/etcd" "$data/server/db/sqlite" "$data/server/db" "$data/server/tls" "$data/server"
 	wipe "$data"/agent/containerd/io.containerd.* "$data/agent/containerd" "$data/agent" "$data/upgrade"
 	for snapshot in "$data"/storage/.standby/*/*/snapshots/*; do # they are read-only
 		[ -L "$snapshot" ] || btrfs subvolume delete "$snapshot" >/dev/null 2>&1 || true
 	done
-	remove "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash" "$data/storage/.standby"
-	remove "$data"/storage/pvc-*.volume "$data"/storage/pvc-*.stamp "$data"/storage/pvc-*.hold "$data"/storage/pvc-*.pin "$data/version.json" "$data/format.json" "$data/identity.json"
-	remove "$data/.kelp-disk-check" "$data/storage/.kelp-disk-check" "$data/storage/.arrivals" "$data/storage/.shadows"
+	wipe_volumes "$data/storage"
+	remove "$data/version.json" "$data/format.json" "$data/identity.json" "$data/.kelp-disk-check"
 	for link in "$data"/bin/*; do
 		case $(readlink "$link" || true) in */.versions/*) rm -f "$link" ;; esac
 	done
 	remove "$data/bin/.versions" "$data/bin/cni"
 	is_kept "$data/images" || remove "$data"/images/*.tar "$data"/images/*.tar.* "$data"/images/*.tgz
 	is_kept "$data/charts" || remove "$data"/charts/*.tgz
-	for part in storage bin images charts; do finish "$data/$part"; done
+	for part in bin images charts; do finish "$data/$part"; done
 	finish "$data"
 }
 
@@ -231,6 +257,8 @@ wipe_node() {
 	else
 		wipe /var/lib/kubelet/pods /var/lib/kubelet /var/log/pods
 	fi
+	wipe /var/log/kelp/pods
+	rmdir /var/log/kelp 2>/dev/null || true
 	# Other runtimes use the CNI plugins, too.
 	remove /var/lib/cni/results/kelp-* /var/lib/cni/networks/kelp
 	grep -lF /run/kelp/ /var/lib/cni/results/* 2>/dev/null | while IFS= read -r file; do rm -f "$file"; done

@@ -77,6 +77,13 @@ purge_data() {
 		[ ! -L "${path%/*/*}" ] || continue # a trash that is a link stays
 		[ -L "$path" ] || btrfs subvolume delete "$path" >/dev/null 2>&1 || true
 	done
+	for record in "$data"/agent/volumes/dirs/*/path; do # the directories that StorageClasses have named
+		[ -s "$record" ] || continue
+		path=$(cat "$record")/kelp-storage
+		[ -d "$path" ] || continue
+		say "deleting $path"
+		delete "$path"
+	done
 	for path in "$data"/storage/pvc-*_*_* "$data"/storage/.staging-* "$data/storage/.trash" "$data/storage/.standby" "$data/server/db" "$data/server/snapshots"; do
 		[ -e "$path" ] || continue
 		say "deleting $path"
@@ -100,7 +107,7 @@ purge_node() {
 		say "kept /var/lib/kubelet and the logs of pods, because another kubelet is running"
 		return
 	fi
-	for dir in /var/lib/kubelet /var/log/pods /var/log/containers; do
+	for dir in /var/lib/kubelet /var/log/pods /var/log/containers /var/log/kelp/pods; do
 		if can_purge $dir; then delete $dir; fi
 	done
 	# Other runtimes use the CNI plugins, too.

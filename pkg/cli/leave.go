@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/backup/store"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/initsystem"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/process/localapi"
@@ -61,16 +62,21 @@ func leave(c *cli.Context, cfg config.Config) error {
 // staysBehind lists the user's data that no other machine has.
 func staysBehind(paths config.Paths) string {
 	var text strings.Builder
-	for _, kind := range []struct {
+	type content struct {
 		heading, dir string
 		include      func(fs.DirEntry) bool
-	}{
-		{"These volumes stay on this machine, and pods can use them only if it comes back:", paths.LocalStorage, fs.DirEntry.IsDir},
-		{"No server applies these manifests any more; copy them to another one first:", paths.Manifests, func(e fs.DirEntry) bool {
-			_, err := fs.Stat(manifests.FS, e.Name())
-			return err != nil // not a packaged one
-		}},
-	} {
+	}
+	var kinds []content
+	if paths.LocalStorage != "" {
+		for _, dir := range nodepaths.AllStorage(paths.LocalStorage) {
+			kinds = append(kinds, content{"These volumes stay on this machine, and pods can use them only if it comes back:", dir, fs.DirEntry.IsDir})
+		}
+	}
+	kinds = append(kinds, content{"No server applies these manifests any more; copy them to another one first:", paths.Manifests, func(e fs.DirEntry) bool {
+		_, err := fs.Stat(manifests.FS, e.Name())
+		return err != nil // not a packaged one
+	}})
+	for _, kind := range kinds {
 		entries, _ := os.ReadDir(kind.dir) // it may not exist
 		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
 			return strings.HasPrefix(e.Name(), ".") || e.Name() == "lost+found" || !kind.include(e)

@@ -24,6 +24,9 @@ func volumeCommand() *cli.Command {
 	snapshot := func() cli.Flag {
 		return &cli.StringFlag{Name: "snapshot", Usage: "Use the backup in the snapshot with this `NAME`", DefaultText: "the newest"}
 	}
+	dir := func() cli.Flag {
+		return &cli.StringFlag{Name: "dir", Usage: "Put the volume below this `DIRECTORY` of the node, or into the default one with \"default\"", DefaultText: "the one that it has"}
+	}
 	entry := func() cli.Flag {
 		return &cli.StringFlag{Name: "id", Usage: "Use only the data with this `ID` in kelp volume list --deleted"}
 	}
@@ -114,30 +117,38 @@ Examples:
   # Take all volumes of a namespace back
   kelp volume restore --all --namespace shop
 
-  # Restore an older backup into a new claim
-  kelp volume restore shop/data --snapshot kelp-server-1-20270102t030405z.snapshot.zst --to data-old
+  # Restore the last backup that is more than an hour old into a new claim
+  kelp volume restore shop/data --before 1h --to data-old
+
+  # Give staging a copy of the data of production
+  kelp volume restore prod/data --to staging/data --replace
 
   # Give a deleted or missing volume its newest data, wherever that is
   kelp volume restore shop/data --prefer newest
 
   # Put the volumes of evicted nodes on other nodes
   kelp volume restore --lost`,
-			Flags: flags(snapshot(), yesFlag(), replicasFlag(), preferFlag(copies.PreferBackup, "backup, or newest if the node is lost"),
+			Flags: flags(snapshot(), dir(), yesFlag(), replicasFlag(), preferFlag(copies.PreferBackup, "backup, or newest if the node is lost"),
 				&cli.StringFlag{Name: "node", Usage: "Put the volume on this `NODE`", DefaultText: "its node, or any if that is gone"},
-				&cli.StringFlag{Name: "to", Usage: "Restore into this new `CLAIM`, and leave the original unchanged"},
+				&cli.StringFlag{Name: "before", Usage: "Use the last backup before this `TIME`, such as 1h or 22:00"},
+				&cli.StringFlag{Name: "to", Usage: "Restore into this `CLAIM`, and leave the original unchanged"},
+				&cli.BoolFlag{Name: "replace", Usage: "Restart the pods of the claim in --to, and move its current data to the trash", DisableDefaultText: true},
 				&cli.BoolFlag{Name: "all", Usage: "Restore all volumes of the namespace together, from one snapshot", DisableDefaultText: true},
 				&cli.BoolFlag{Name: "lost", Usage: "Restore all volumes of nodes that have left the cluster", DisableDefaultText: true}),
 			Action: withVolumes(0, -1, restoreVolume),
 		}, {
-			Name: "move", Aliases: []string{"mv"}, Usage: "Move a volume to another node", ArgsUsage: "CLAIM NODE",
+			Name: "move", Aliases: []string{"mv"}, Usage: "Move a volume to another node or disk", ArgsUsage: "CLAIM [NODE]",
 			Description: `Copies the data while the pods run, deletes the pods, copies what has changed, compares the copy
 with its source, and moves the source to the trash. The move continues if you interrupt the command.
 A move to the claim's standby uses that copy.
 
 Examples:
   # Move a volume and its pods to worker-2
-  kelp volume move shop/data worker-2`,
-			Flags: flags(yesFlag()), Action: withVolumes(2, 2, moveVolume),
+  kelp volume move shop/data worker-2
+
+  # Move a volume to a second disk of its node
+  kelp volume move shop/data --dir /mnt/fast`,
+			Flags: flags(dir(), yesFlag()), Action: withVolumes(1, 2, moveVolume),
 		}, {
 			Name: "undelete", Usage: "Bring the data of a volume back from the trash", ArgsUsage: "CLAIM",
 			Description: `Takes the newest data of the claim out of the trash, on the node that has it. A deleted claim is

@@ -24,7 +24,7 @@ const measureTimeout = 10 * time.Second
 
 var volumeListing = listing[volumelist.Status]{
 	columns: []string{"CLAIM", "NODE", "USED", "REQUESTED", "LAST BACKUP", "METHOD", "STATE"},
-	wide:    []string{"VOLUME", "SNAPSHOT", "CHECKED", "DATA CHECKED"},
+	wide:    []string{"VOLUME", "SNAPSHOT", "CHECKED", "DATA CHECKED", "DIR"},
 	row: func(s volumelist.Status) []string {
 		used, age, last := "-", "never", volumes.Backup{}
 		if s.Used >= 0 {
@@ -33,7 +33,10 @@ var volumeListing = listing[volumelist.Status]{
 		if s.Last != nil {
 			age, last = human.HumanDuration(time.Since(s.Last.Time))+" ago", *s.Last
 		}
-		return []string{s.Claim, orDash(s.Node), used, printable.Quantity(s.Requested), age, orDash(last.Method), volumeState(s), s.Volume, orDash(last.Set), checkedAgo(s.Checked), checkedAgo(s.DataChecked)}
+		return []string{
+			s.Claim, orDash(s.Node), used, printable.Quantity(s.Requested), age, orDash(last.Method), volumeState(s),
+			s.Volume, orDash(last.Set), checkedAgo(s.Checked), checkedAgo(s.DataChecked), orDash(s.NodePath),
+		}
 	},
 	name: func(s volumelist.Status) string { return s.Claim },
 }

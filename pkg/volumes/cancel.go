@@ -45,7 +45,7 @@ func (c *Cluster) Cancel(ctx context.Context, claim string, show progress.Func) 
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, releaseTimeout, fmt.Errorf("node %s %w", v.Node(), job.ErrUnreachable))
 	defer cancel()
-	_, err = c.Jobs.Run(ctx, v.Node(), job.Job{Kind: job.Release, Targets: []job.Target{{Directory: v.Directory()}}}, nil)
+	_, err = c.Jobs.Run(ctx, v.Node(), job.Job{Kind: job.Release, Targets: []job.Target{{Directory: v.Directory(), NodePath: v.Shape().NodePath}}}, nil)
 	return err
 }
 

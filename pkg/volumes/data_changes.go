@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/cluster/state"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // DataChange is a finished restore, undelete, import or move.
@@ -21,6 +23,8 @@ type DataChange struct {
 	Action, From string
 	// WasFailing is set if the application did not work before it.
 	WasFailing bool
+	// FromDir is the directory that a move has left, as --dir names it, or "" if that has not changed.
+	FromDir string
 	// Text follows the name of the claim, and says where the data came from.
 	Text string
 	// Replaced is set if the claim had other data before.
@@ -60,7 +64,10 @@ func dataChangeOf(op operation.Operation) DataChange {
 	c.WasFailing = t.WasFailing
 	if op.Kind == operation.Move {
 		c.From = t.Source
-		c.Text = fmt.Sprintf("was moved from node %s to node %s", t.Source, t.Target)
+		if t.From().NodePath != t.To().NodePath {
+			c.FromDir = cmp.Or(t.From().NodePath, volumedir.DefaultDir)
+		}
+		c.Text = fmt.Sprintf("was moved from %s to %s", t.From(), t.To())
 		return c
 	}
 	c.Replaced = t.Source != "" && !t.Lost && !t.IfMissing && !t.IfEmpty

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 	"github.com/kelp-project/kelp/pkg/internal/nodefacts"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
@@ -135,11 +135,15 @@ func (c *Cluster) ask(ctx context.Context, node *corev1.Node, facts copies.Facts
 	answer := copies.Node{Trash: entriesOf(node.Name, trash.Trash), Standbys: entriesOf(node.Name, trash.StandbyCopies), Volumes: inventory.Volumes, Disk: trash.Disk}
 	answer.Stamps = trash.Stamps
 	answer.DiskAway = inventory.DiskAway
+	for _, other := range inventory.Others {
+		if other.DiskAway {
+			answer.AwayDirs = append(answer.AwayDirs, job.Reason(other.Dir))
+		}
+	}
 	var strays []string
 	for _, v := range inventory.Volumes {
-		name := filepath.Base(v.Path)
-		if v.State == volumedir.Present && facts.IsStray(node.Name, name) && len(strays) < maxStrays {
-			strays = append(strays, name)
+		if v.State == volumedir.Present && facts.IsStray(node.Name, v.Path) && len(strays) < maxStrays {
+			strays = append(strays, job.TreeID(v.Path))
 		}
 	}
 	if len(strays) > 0 {
@@ -194,7 +198,8 @@ func entriesOf(node string, reported []Deleted) (list []Deleted) {
 	for _, d := range reported {
 		d.Node = node
 		d.Expires = time.Time{}
-		if volumedir.ValidID(d.ID) {
+		hasValidPlace := d.NodePath == "" || nodepaths.Check(d.NodePath) == nil
+		if volumedir.ValidID(d.ID) && hasValidPlace {
 			list = append(list, d)
 		}
 	}

@@ -25,7 +25,9 @@ func observeStorage(ctx context.Context, cfg config.Config, client objects.Clien
 	list := func(ctx context.Context, node string) (volumedir.Inventory, error) {
 		switch {
 		case node == cfg.Node.Name:
-			return try(ctx, volumedir.At(cfg.Paths().LocalStorage).Inventory)
+			return try(ctx, func() (volumedir.Inventory, error) {
+				return volumedir.At(cfg.Paths().LocalStorage).InventoryOfNode(ctx)
+			})
 		case clientErr != nil:
 			return volumedir.Inventory{}, clientErr
 		}

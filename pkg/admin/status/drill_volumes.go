@@ -41,7 +41,7 @@ func recoveredVolumes(ctx context.Context, cfg config.Config, kube kubernetes.In
 			list = append(list, recovered("", name, "kelp does not back it up: see kelp volume list"))
 			continue
 		}
-		onDisk, err := storage.Inspect(volumedir.Name(local[i].Volume, claim.Namespace, claim.Name))
+		onDisk, err := storage.In(local[i].NodePath).Inspect(volumedir.Name(local[i].Volume, claim.Namespace, claim.Name))
 		if path, isStatic := local[i].Static(); isStatic {
 			onDisk, _ = storage.InspectStatic(path) // its restore reports the error
 		}

@@ -37,6 +37,7 @@ func clusterData(to Target) (string, error) {
 	paths := to.Paths
 	_, joined, joinErr := membership.Read(paths)
 	volumes, err := volumedir.At(paths.LocalStorage).List()
+	others := volumedir.At(paths.LocalStorage).Others()
 	switch {
 	case joinErr != nil || err != nil:
 		return "", errors.Join(joinErr, err)
@@ -44,6 +45,8 @@ func clusterData(to Target) (string, error) {
 		return paths.DataDir, nil
 	case len(volumes) > 0:
 		return paths.LocalStorage, nil
+	case len(others) > 0:
+		return others[0].Dir(), nil
 	case atomicfile.Exists(paths.Identity): // the disk may not be mounted
 		return paths.Identity, nil
 	}

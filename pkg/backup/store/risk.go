@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
@@ -61,7 +62,10 @@ func RiskOf(ctx context.Context, cfg config.Config) Risk {
 // Risk compares the directory with those that have the datastore and the volumes. It waits for a disk that hangs.
 func (d Dir) Risk(cfg config.Config) Risk {
 	own := mediaOf(string(d))
-	data := slices.Concat(mediaOf(cfg.DataDir), mediaOf(cfg.Paths().LocalStorage))
+	data := mediaOf(cfg.DataDir)
+	for _, storage := range nodepaths.AllStorage(cfg.Paths().LocalStorage) {
+		data = append(data, mediaOf(storage)...)
+	}
 	switch {
 	case slices.Contains(own, memory):
 		return InMemory

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -74,7 +76,8 @@ func (owner Owner) Room(ctx context.Context) (Room, error) {
 	request := disk.Request{Dir: dir, Operation: "measure", Limit: disk.Patience}
 	room, err := disk.Ask(ctx, request, func() (Room, error) {
 		space, err := disk.Measure(dir)
-		shared := disk.SharesSpace(dir, filepath.Dir(owner.Paths.Epoch)) || disk.SharesSpace(dir, owner.Paths.LocalStorage)
+		data := append(nodepaths.AllStorage(owner.Paths.LocalStorage), filepath.Dir(owner.Paths.Epoch))
+		shared := slices.ContainsFunc(data, func(other string) bool { return disk.SharesSpace(dir, other) })
 		return Room{Space: space, Shared: shared, Pressure: disk.PressureOn(owner.Paths.RunDir, dir)}, err
 	})
 	if err != nil || !room.Shared {

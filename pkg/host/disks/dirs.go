@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 )
 
 // Role says how kelp uses a directory. A disk has the highest role of its directories.
@@ -14,7 +15,7 @@ type Role int
 const (
 	Support   Role = iota // for logs, sockets and settings; only its space is watched
 	Scratch               // for temporary files; checks of its disk write here
-	Static                // a static volume; kelp creates no file there
+	Static                // a static volume or a node path; checks create no file there
 	Backups               // its disk may sleep
 	Data                  // its disk is checked with writes
 	Datastore             // like Data, and its disk is never idle
@@ -31,7 +32,7 @@ type Dir struct {
 // system gives that its name.
 func Dirs(cfg config.Config) []Dir {
 	p := cfg.Paths()
-	return []Dir{
+	list := []Dir{
 		{p.DataDir, Data, KelpFiles},
 		{p.Etcd, Datastore, DatastoreFiles},
 		{p.SQLite, Datastore, DatastoreFiles},
@@ -47,13 +48,20 @@ func Dirs(cfg config.Config) []Dir {
 		{p.Temp, Scratch, KelpFiles},
 		{p.VolumeCache, Support, KelpFiles},
 	}
+	for _, storage := range nodepaths.AllStorage(p.LocalStorage)[1:] {
+		list = append(list, Dir{storage, Static, Volumes})
+	}
+	return list
 }
 
 // contents returns Dirs, and the directories below them that have another kind of content.
 func contents(cfg config.Config) []Dir {
 	p := cfg.Paths()
-	return append(Dirs(cfg),
-		Dir{Path: filepath.Join(p.LocalStorage, ".trash"), Kind: Trash},
+	list := Dirs(cfg)
+	for _, storage := range nodepaths.AllStorage(p.LocalStorage) {
+		list = append(list, Dir{Path: filepath.Join(storage, ".trash"), Kind: Trash})
+	}
+	return append(list,
 		Dir{Path: filepath.Join(p.LocalStorage, ".standby"), Kind: StandbyCopies},
 		Dir{Path: p.Images, Kind: ImportedImages},
 		Dir{Path: p.Snapshots, Kind: Snapshots},

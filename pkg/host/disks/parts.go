@@ -11,6 +11,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 )
 
@@ -28,7 +29,10 @@ type Part struct {
 }
 
 func volumeParts(ctx context.Context, cfg config.Config) []Part {
-	all := partsIn(ctx, cfg.Paths().LocalStorage, Volumes)
+	var all []Part
+	for _, storage := range nodepaths.AllStorage(cfg.Paths().LocalStorage) {
+		all = append(all, partsIn(ctx, storage, Volumes)...)
+	}
 	return slices.DeleteFunc(all, func(p Part) bool { return !isVolume(p.Name) })
 }
 

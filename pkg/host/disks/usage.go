@@ -13,6 +13,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/fanout"
 )
@@ -93,7 +94,11 @@ func Count(ctx context.Context, cfg config.Config, d Disk) ([]Share, error) {
 		}
 	}
 	shares, err := disk.Ask(ctx, disk.Request{Dir: d.Dir, Operation: "count files in", Limit: countLimit}, func() ([]Share, error) {
-		return countDirs(ctx, withEntries(own, cfg.Paths().LocalStorage), mounts)
+		dirs := own
+		for _, storage := range nodepaths.AllStorage(cfg.Paths().LocalStorage) {
+			dirs = withEntries(dirs, storage)
+		}
+		return countDirs(ctx, dirs, mounts)
 	})
 	if err != nil {
 		return nil, err

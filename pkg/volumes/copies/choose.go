@@ -19,6 +19,8 @@ type Choice struct {
 	Released descent.Stamp
 	// Unasked are the nodes that can have more copies, and have not responded. [Facts.Choose] sets it.
 	Unasked []Unasked
+	// Away names the directories that can have more copies, and whose disks are missing. [Facts.Choose] sets it.
+	Away []string
 	// Doubted are the backups that the rule passes over only because an earlier check has found damage.
 	Doubted []Copy
 	// ForCopy is set if another claim gets the data. The notes then offer no command that changes the original.

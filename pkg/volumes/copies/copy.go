@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -109,7 +110,8 @@ func (c Copy) isStray() bool {
 func (c Copy) isSetAside() bool { return c.State == Replaced || c.State == Undated }
 
 func (c Copy) same(other Copy) bool {
-	return c.Kind == other.Kind && c.Node == other.Node && c.Volume == other.Volume && c.Entry.ID == other.Entry.ID && c.Backup.ID == other.Backup.ID
+	return c.Kind == other.Kind && c.Node == other.Node && c.Volume == other.Volume && c.Entry.ID == other.Entry.ID && c.Backup.ID == other.Backup.ID &&
+		c.NodePath() == other.NodePath()
 }
 
 // String names the copy and the time of its data, as a part of a sentence.
@@ -189,3 +191,6 @@ func BackupsOf(all []Copy, v Identity) (list []repository.Stored) {
 	}
 	return list
 }
+
+// NodePath returns the node path that has a directory or an entry of the trash, or "".
+func (c Copy) NodePath() string { return cmp.Or(volumedir.NodePathOf(c.Path), c.Entry.NodePath) }

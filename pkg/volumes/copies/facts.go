@@ -84,6 +84,8 @@ type Node struct {
 	Volumes  []volumedir.Volume
 	// DiskAway is set if its disk is not mounted, so that these lists are incomplete.
 	DiskAway bool
+	// AwayDirs has the directories of its node paths that are out of reach.
+	AwayDirs []string
 	// Stamps has the histories of these directories, by the names of their PersistentVolumes.
 	Stamps map[string]descent.Stamp
 	// Strays describes its directories that no PersistentVolume leads to, by their names.

@@ -106,8 +106,8 @@ func (f Facts) directoriesOf(name string, node Node) (list []Copy) {
 		c.descent = descent.Copy{Kind: descent.Directory, Stamp: node.Stamps[volumedir.VolumeOf(directory)]}
 		c.Claim, c.Identity = f.ownerOf(directory, c.Stamp())
 		switch pv := f.Volumes[c.Volume]; {
-		case f.IsStray(name, directory):
-			tree := node.Strays[directory]
+		case f.IsStray(name, v.Path):
+			tree := node.Strays[job.TreeID(v.Path)]
 			c.State = Usable
 			c.Time = tree.Changed
 			c.Bytes = cmp.Or(tree.Bytes, -1)
@@ -129,11 +129,11 @@ func releaseTime(pv *corev1.PersistentVolume, otherwise time.Time) time.Time {
 	return otherwise
 }
 
-// IsStray reports whether no PersistentVolume leads to the directory with a name on a node. The
+// IsStray reports whether no PersistentVolume leads to the directory with a path on a node. The
 // restore of an older snapshot leaves such directories, and so does a node that was lost.
-func (f Facts) IsStray(node, directory string) bool {
-	pv := f.Volumes[volumedir.VolumeOf(directory)]
-	return pv == nil || volumedir.NodeOf(pv) != node
+func (f Facts) IsStray(node, path string) bool {
+	pv := f.Volumes[volumedir.VolumeOf(filepath.Base(path))]
+	return pv == nil || volumedir.NodeOf(pv) != node || volumedir.NodePathOf(volumedir.PathOf(pv)) != volumedir.NodePathOf(path)
 }
 
 // ownerOf returns the claim and the volume of a directory. Its name has both, but not the origin, and

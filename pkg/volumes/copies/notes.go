@@ -20,6 +20,9 @@ func (c Choice) Notes() []string {
 			notes = append(notes, "a node that was not asked can have newer data: "+u.Error())
 		}
 	}
+	if len(c.Away) > 0 && c.Taken.State != InUse && !c.ForCopy {
+		notes = append(notes, "a directory that is out of reach can have newer data: "+strings.Join(c.Away[:min(len(c.Away), maxNotes)], ", "))
+	}
 	return notes
 }
 

@@ -54,6 +54,11 @@ var ErrAwaitsNode = errors.New("can have the newest data")
 func (f Facts) Choose(claim string, all []Copy, r Rule) (Choice, error) {
 	choice, err := Choose(all, r)
 	choice.Unasked = slices.DeleteFunc(f.Unasked(claim, all), func(u Unasked) bool { return u.Node == r.Without })
+	for _, node := range slices.Sorted(maps.Keys(f.homesOf(claim, all).nodes)) {
+		for _, dir := range f.Nodes[node].AwayDirs {
+			choice.Away = append(choice.Away, dir+" on node "+node)
+		}
+	}
 	for _, u := range choice.Unasked {
 		if u.HadVolume && !u.Lost && r.dependsOnNodes(all, choice.Taken) {
 			return choice, fmt.Errorf("node %s %w, and %s: bring it back, or if it is lost, run kelp node lost %[1]s",
@@ -65,6 +70,9 @@ func (f Facts) Choose(claim string, all []Copy, r Rule) (Choice, error) {
 	}
 	for _, u := range choice.Unasked {
 		err = errors.Join(err, u)
+	}
+	for _, dir := range choice.Away {
+		err = errors.Join(err, fmt.Errorf("%s can have a copy, and is out of reach", dir))
 	}
 	return choice, err
 }

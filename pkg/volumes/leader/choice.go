@@ -53,10 +53,10 @@ func (m *mover) chooseCopy(ctx context.Context) error {
 	before := m.Transfer
 	m.Take(choice)
 	switch {
-	case m.Target == before.Target && choice.Taken.Kind == copies.Directory:
+	case m.To() == before.To() && choice.Taken.Kind == copies.Directory:
 		return fmt.Errorf("the directory on node %s has appeared", m.Target)
-	case m.Target != before.Target:
-		_, _ = m.runJob(ctx, before.Target, job.Clean) // an earlier attempt can have left a partial copy
+	case m.To() != before.To():
+		_, _ = m.runJob(ctx, before.To(), job.Clean) // an earlier attempt can have left a partial copy
 		m.Step = operation.StepInspect
 	case m.Entry != "":
 		m.Step = operation.StepInspect // the entry is stored before it leaves the trash
@@ -113,7 +113,7 @@ func (m *mover) checkMounted(ctx context.Context) error {
 	if !m.IfMissing || m.BackupsOnly || m.Source == "" || m.Lost {
 		return nil
 	}
-	found, err := m.runJob(ctx, m.Source, job.Inspect)
+	found, err := m.runJob(ctx, m.From(), job.Inspect)
 	if err == nil && found.Unmounted != "" {
 		return errors.New(job.Reason(found.Unmounted))
 	}
@@ -152,7 +152,7 @@ func (m *mover) takeFromTrash(ctx context.Context) error {
 	} else {
 		m.c.show(ctx, m.op, "taking %s out of the trash of node %s", m.Entry, m.Target)
 	}
-	staged, err := m.runJob(ctx, m.Target, job.Undelete)
+	staged, err := m.runJob(ctx, m.To(), job.Undelete)
 	m.Stamp = staged.Stamp
 	if !m.Recovery || !job.IsFailure(err) {
 		return err

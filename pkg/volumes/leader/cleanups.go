@@ -62,7 +62,7 @@ func (c *controller) cleanUp(ctx context.Context, left operation.Cleanup) error 
 	home := ""
 	if !gone {
 		home = left.Node
-		if err := m.cleanUpOn(ctx, left.Node); err != nil {
+		if err := m.cleanUpOn(ctx, left.Site()); err != nil {
 			return err
 		}
 	}
@@ -76,8 +76,9 @@ func (c *controller) cleanUp(ctx context.Context, left operation.Cleanup) error 
 }
 
 // cleanUpOn runs the postponed jobs on a node that is back, and returns nil if the pods can be created.
-func (m *mover) cleanUpOn(ctx context.Context, name string) error {
-	found, err := m.c.hastyJobs().Run(ctx, name, m.job(name, job.Inspect), nil)
+func (m *mover) cleanUpOn(ctx context.Context, at operation.Site) error {
+	name := at.Node
+	found, err := m.c.hastyJobs().Run(ctx, name, m.job(at, job.Inspect), nil)
 	if err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (c *controller) runPostponed(ctx context.Context, jobs job.Caller, left ope
 		safe, err = m.isSourceObsolete(ctx)
 	}
 	if err == nil && safe {
-		_, err = jobs.Run(ctx, left.Node, m.job(left.Node, kind), nil)
+		_, err = jobs.Run(ctx, left.Node, m.job(left.Site(), kind), nil)
 	}
 	if err != nil {
 		return err
@@ -144,14 +145,16 @@ func (m *mover) isSourceObsolete(ctx context.Context) (bool, error) {
 	if apierrors.IsNotFound(err) {
 		return false, nil
 	}
-	if err != nil || volumedir.NodeOf(pv) != m.Target {
+	if err != nil || volumedir.NodeOf(pv) != m.Target || volumedir.ShapeOf(pv).NodePath != m.To().NodePath {
 		return false, err
 	}
-	release, free := m.c.locks.try(directoryKey(m.Target, m.Directory)) // an inspection would end a backup
-	if !free {
-		return false, fmt.Errorf("another job uses the volume on node %s", m.Target)
+	if m.Source != m.Target { // otherwise the caller has that lock
+		release, free := m.c.locks.try(directoryKey(m.Target, m.Directory)) // an inspection would end a backup
+		if !free {
+			return false, fmt.Errorf("another job uses the volume on node %s", m.Target)
+		}
+		defer release()
 	}
-	defer release()
-	found, err := m.c.hastyJobs().Run(ctx, m.Target, m.job(m.Target, job.Inspect), nil)
+	found, err := m.c.hastyJobs().Run(ctx, m.Target, m.job(m.To(), job.Inspect), nil)
 	return found.Volume.State == volumedir.Present, err
 }

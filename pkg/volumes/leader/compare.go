@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 )
 
@@ -27,25 +28,26 @@ func (d digests) firstDifference() int {
 
 func (d digests) equal() bool { return d.firstDifference() < 0 }
 
-func (m *mover) comparisonJob(kind job.Kind, request *job.DigestRequest) job.Job {
-	return job.Job{Kind: kind, Operation: m.op.ID, Targets: []job.Target{{Directory: m.Directory, Path: m.SourcePath}}, Digest: request}
+func (m *mover) comparisonJob(at operation.Site, kind job.Kind, request *job.DigestRequest) job.Job {
+	return job.Job{Kind: kind, Operation: m.op.ID, Targets: []job.Target{m.At(at)}, Digest: request}
 }
 
 // readBoth returns the digests of the files whose key has a prefix. Both nodes read at the same time.
 func (m *mover) readBoth(ctx context.Context, prefix []byte) (digests, error) {
 	var d digests
 	both, ctx := errgroup.WithContext(ctx)
-	both.Go(func() error { return m.readDigest(ctx, m.Source, job.DigestRequest{Prefix: prefix}, &d.source) })
+	both.Go(func() error { return m.readDigest(ctx, m.From(), job.DigestRequest{Prefix: prefix}, &d.source) })
 	both.Go(func() error {
-		return m.readDigest(ctx, m.Target, job.DigestRequest{Prefix: prefix, Staged: true}, &d.staged)
+		return m.readDigest(ctx, m.To(), job.DigestRequest{Prefix: prefix, Staged: true}, &d.staged)
 	})
 	err := both.Wait()
 	return d, err
 }
 
-func (m *mover) readDigest(ctx context.Context, node string, request job.DigestRequest, into *job.Sums) error {
+func (m *mover) readDigest(ctx context.Context, at operation.Site, request job.DigestRequest, into *job.Sums) error {
+	node := at.Node
 	request.Shallow = m.Pair != "" // the streams of btrfs have checksums, and the outage must not grow with the data
-	r, err := m.c.Jobs.Run(ctx, node, m.comparisonJob(job.Digest, &request), nil)
+	r, err := m.c.Jobs.Run(ctx, node, m.comparisonJob(at, job.Digest, &request), nil)
 	if err != nil {
 		return fmt.Errorf("compare the copy with its source on node %s: %w", node, err)
 	}

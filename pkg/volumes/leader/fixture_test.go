@@ -313,7 +313,7 @@ func (w *world) expect(name, node, content string) string {
 	must(w.t, err)
 	pv, err := w.api.CoreV1().PersistentVolumes().Get(w.t.Context(), claim.Spec.VolumeName, metav1.GetOptions{})
 	must(w.t, err)
-	v, err := volumedir.At(w.machines[node].Paths.LocalStorage).Inspect(filepath.Base(volumedir.PathOf(pv)))
+	v, err := volumedir.At(w.machines[node].Paths.LocalStorage).Of(volumedir.PathOf(pv)).Inspect(filepath.Base(volumedir.PathOf(pv)))
 	must(w.t, err, v.Err())
 	got, err := os.ReadFile(filepath.Join(volumedir.PathOf(pv), "file"))
 	if on := pv.Spec.NodeAffinity.Required.NodeSelectorTerms[0].MatchExpressions[0].Values[0]; on != node || v.Path != volumedir.PathOf(pv) || string(got) != content {

@@ -77,7 +77,7 @@ func (c *controller) follow(ctx context.Context, dirs map[string]string) error {
 	var left, problems []error
 	for _, v := range all {
 		dir := dirs[v.Node()]
-		if dir == "" || volumedir.IsStatic(v.PV) || filepath.Dir(v.Path()) == dir {
+		if dir == "" || volumedir.IsStatic(v.PV) || !isElsewhere(v.Path(), dir) {
 			continue
 		}
 		err := c.rebind(ctx, v)
@@ -99,6 +99,11 @@ func (c *controller) follow(ctx context.Context, dirs map[string]string) error {
 	return errors.Join(left...)
 }
 
+// isElsewhere reports whether a volume is in a former data directory. One in a node path does not move with that.
+func isElsewhere(path, storage string) bool {
+	return filepath.Dir(path) != storage && volumedir.NodePathOf(path) == ""
+}
+
 // unboundElsewhere returns the PersistentVolumes without a claim that still have their former paths.
 func (c *controller) unboundElsewhere(ctx context.Context, dirs map[string]string) (list []*corev1.PersistentVolume, _ error) {
 	pvs, err := c.Kube.CoreV1().PersistentVolumes().List(ctx, metav1.ListOptions{})
@@ -109,7 +114,7 @@ func (c *controller) unboundElsewhere(ctx context.Context, dirs map[string]strin
 		dir := dirs[volumedir.NodeOf(&pv)]
 		unbound := pv.Status.Phase != corev1.VolumeBound && pv.Status.Phase != ""
 		path := volumedir.PathOf(&pv)
-		if unbound && dir != "" && volumedir.ValidName(filepath.Base(path)) && !volumedir.IsStatic(&pv) && filepath.Dir(path) != dir {
+		if unbound && dir != "" && volumedir.ValidName(filepath.Base(path)) && !volumedir.IsStatic(&pv) && isElsewhere(path, dir) {
 			list = append(list, &pv)
 		}
 	}

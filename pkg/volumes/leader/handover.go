@@ -60,7 +60,7 @@ func (m *mover) withDirectories(ctx context.Context, do func(context.Context) er
 }
 
 func (m *mover) sendToStandby(ctx context.Context, this round) (volumedir.Mark, error) {
-	j := m.comparisonJob(job.SendToStandby, nil)
+	j := m.comparisonJob(m.From(), job.SendToStandby, nil)
 	j.Standby.ID = m.Pair
 	j.Preliminary = this.first
 	sent, err := m.c.Jobs.Run(ctx, m.Source, j, nil)
@@ -74,7 +74,7 @@ func (m *mover) handOver(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("send the last writes: %w", err)
 	}
-	stage := m.comparisonJob(job.StageStandby, nil)
+	stage := m.comparisonJob(m.To(), job.StageStandby, nil)
 	stage.Standby.ID = m.Pair
 	stage.Copy = last
 	if _, err := m.c.Jobs.Run(ctx, m.Target, stage, nil); err != nil {
@@ -87,6 +87,6 @@ func (m *mover) handOver(ctx context.Context) error {
 	if !both.equal() {
 		return m.describeDifference(ctx, both)
 	}
-	_, err = m.c.Jobs.Run(ctx, m.Target, m.comparisonJob(job.Complete, nil), nil)
+	_, err = m.c.Jobs.Run(ctx, m.Target, m.comparisonJob(m.To(), job.Complete, nil), nil)
 	return err
 }

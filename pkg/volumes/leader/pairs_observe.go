@@ -138,5 +138,6 @@ func (p *pairs) readClaim(ctx context.Context, name string) (*pairedClaim, error
 	c.volume = v
 	c.Node = v.Node()
 	c.Directory = v.Directory()
+	c.NodePath = v.Shape().NodePath
 	return c, nil
 }

@@ -38,7 +38,7 @@ func (m *mover) restoreBackup(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	j := job.Job{Backup: m.Backup, Unattended: m.Recovery, Overrule: !m.Recovery && m.Source == m.Target}
+	j := job.Job{Backup: m.Backup, Unattended: m.Recovery, Overrule: !m.Recovery && m.InPlace()}
 	err = m.stage(ctx, r, j, "restoring snapshot "+m.Backup.Set+" on node "+m.Target)
 	if err != nil && r.NeedsReadAfter(err) { // the word of a node does not condemn a repository
 		m.c.show(ctx, m.op, "the restore has failed, checking all data of the backups")
@@ -53,7 +53,7 @@ func (m *mover) stage(ctx context.Context, r repository.Record, j job.Job, activ
 	if err != nil {
 		return err
 	}
-	at.Directory = m.Directory
+	at.Directory, at.NodePath = m.Directory, m.To().NodePath
 	j.Kind, j.Operation, j.Targets = job.Stage, m.op.ID, []job.Target{at}
 	j.Subvolume = m.wantsSubvolume()
 	answer, err := m.c.Jobs.Run(ctx, m.Target, j, func(r job.Report) { m.c.show(ctx, m.op, "%s%s", activity, copiedSoFar(r)) })
@@ -107,7 +107,7 @@ func (m *mover) copyAndCompare(ctx context.Context, r repository.Record) error {
 	if !copies.equal() {
 		return m.describeDifference(ctx, copies)
 	}
-	complete := m.comparisonJob(job.Complete, nil)
+	complete := m.comparisonJob(m.To(), job.Complete, nil)
 	complete.Subvolume = m.wantsSubvolume()
 	_, err = m.c.Jobs.Run(ctx, m.Target, complete, nil)
 	return err
@@ -125,7 +125,7 @@ func (m *mover) copyAndRead(ctx context.Context, r repository.Record, this round
 
 // copyOnce copies the directory through a repository like r on this server.
 func (m *mover) copyOnce(ctx context.Context, r repository.Record, this round) error {
-	reading, writing := this.name+": copying from node "+m.Source, this.name+": copying to node "+m.Target
+	reading, writing := this.name+": copying from "+m.From().String(), this.name+": copying to "+m.To().String()
 	m.c.show(ctx, m.op, "%s", reading)
 	r, err := m.repositoryOfMove(ctx, r)
 	if err != nil {

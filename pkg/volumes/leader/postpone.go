@@ -59,11 +59,11 @@ func (m *mover) whileNobodyWaits(ctx context.Context) (context.Context, context.
 
 // runOrPostpone runs jobs on a node, unless that is gone. If the transfer cannot wait for the node, it
 // stores them as a cleanup instead, and reports that.
-func (m *mover) runOrPostpone(ctx context.Context, node string, jobs ...job.Kind) (postponed bool, _ error) {
+func (m *mover) runOrPostpone(ctx context.Context, at operation.Site, jobs ...job.Kind) (postponed bool, _ error) {
 	limited, cancel := m.whileNobodyWaits(ctx)
 	defer cancel()
 	for i, kind := range jobs {
-		err := m.runJobUnlessGone(limited, node, kind)
+		err := m.runJobUnlessGone(limited, at, kind)
 		if err == nil {
 			continue
 		}
@@ -71,23 +71,23 @@ func (m *mover) runOrPostpone(ctx context.Context, node string, jobs ...job.Kind
 		if !cannotWait {
 			return false, err
 		}
-		return true, m.postpone(ctx, node, jobs[i:]...)
+		return true, m.postpone(ctx, at, jobs[i:]...)
 	}
 	return false, nil
 }
 
 // postpone adds jobs to the cleanup of the transfer on a node.
-func (m *mover) postpone(ctx context.Context, node string, jobs ...job.Kind) error {
-	return m.c.Operations.ChangeCleanup(ctx, m.op.CleanupOn(node), func(c *operation.Cleanup) { c.Add(jobs...) })
+func (m *mover) postpone(ctx context.Context, at operation.Site, jobs ...job.Kind) error {
+	return m.c.Operations.ChangeCleanup(ctx, m.op.CleanupOn(at), func(c *operation.Cleanup) { c.Add(jobs...) })
 }
 
 // postponePods leaves the pods without a controller to the cleanup on a node. Their old objects can stay
 // until that node is back.
-func (m *mover) postponePods(ctx context.Context, node string) error {
+func (m *mover) postponePods(ctx context.Context, at operation.Site) error {
 	if len(m.Pods) == 0 {
 		return nil
 	}
-	err := m.c.Operations.ChangeCleanup(ctx, m.op.CleanupOn(node), func(c *operation.Cleanup) { c.Pods = m.Pods })
+	err := m.c.Operations.ChangeCleanup(ctx, m.op.CleanupOn(at), func(c *operation.Cleanup) { c.Pods = m.Pods })
 	if err == nil {
 		m.Pods = nil
 	}

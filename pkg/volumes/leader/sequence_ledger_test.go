@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
@@ -47,9 +48,10 @@ type ledger struct {
 }
 
 type inode struct {
-	node      string
-	number    uint64
-	subvolume string // all subvolumes have the same number
+	node       string
+	number     uint64
+	subvolume  string // all subvolumes have the same number
+	isOnSecond bool
 }
 
 func newLedger() ledger {
@@ -100,7 +102,7 @@ func (s *site) mounted() map[string]string {
 	must(s.t, err)
 	dirs := map[string]string{}
 	for _, v := range all {
-		found, err := volumedir.At(s.machines[v.Node()].Paths.LocalStorage).Inspect(v.Directory())
+		found, err := s.inspect(v)
 		must(s.t, err)
 		if s.isUp(v.Node()) && found.Err() == nil {
 			dirs[v.Name()] = v.Path()
@@ -110,7 +112,7 @@ func (s *site) mounted() map[string]string {
 }
 
 func (s *site) readCopy(node, dir string) foundCopy {
-	c := foundCopy{name: dir, files: sets.New[string](), wasDown: !s.isUp(node)}
+	c := foundCopy{name: dir, files: sets.New[string](), wasDown: !s.isUp(node) || s.isOnShelf(dir)}
 	files, err := os.ReadDir(dir)
 	must(s.t, err)
 	for _, f := range files {
@@ -119,7 +121,7 @@ func (s *site) readCopy(node, dir string) foundCopy {
 	info, err := os.Stat(dir)
 	must(s.t, err)
 	subvolume, _ := btrfs.Inspect(dir) // most are none
-	c.inode = inode{node, info.Sys().(*syscall.Stat_t).Ino, subvolume.UUID}
+	c.inode = inode{node, info.Sys().(*syscall.Stat_t).Ino, subvolume.UUID, nodepaths.Of(dir) != ""}
 	c.time = s.lastUsed[c.inode]
 	return c
 }
@@ -135,9 +137,7 @@ func (s *site) findCopies() (all []foundCopy) {
 		if s.evicted[node] {
 			continue
 		}
-		storage := s.machines[node].Paths.LocalStorage
-		dirs, _ := filepath.Glob(storage + "/pvc-*_*_*")
-		for _, dir := range dirs {
+		for _, dir := range s.globVolumes(node, "pvc-*_*_*") {
 			c := s.readCopy(node, dir)
 			c.claim = strings.Join(strings.Split(filepath.Base(dir), "_")[1:], "/")
 			for _, v := range bound {
@@ -149,8 +149,7 @@ func (s *site) findCopies() (all []foundCopy) {
 			}
 			all = append(all, c)
 		}
-		entries, _ := filepath.Glob(storage + "/.trash/*/data")
-		for _, dir := range entries {
+		for _, dir := range s.globVolumes(node, ".trash/*/data") {
 			var e volumedir.Entry
 			if _, err := atomicfile.ReadJSON(filepath.Dir(dir)+"/entry.json", &e); err != nil {
 				e = volumedir.Entry{ID: filepath.Base(filepath.Dir(dir)), Origin: volumedir.Origin{Reason: unreadableEntry}}

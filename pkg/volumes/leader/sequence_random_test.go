@@ -18,6 +18,10 @@ type generator struct {
 // randomSequence returns the steps of a seed. With an even one, claims fail over by themselves.
 func randomSequence(seed uint64) []step {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), nodes: sequenceNodes}
+	if seed%7 == 5 {
+		g.addSecondDisk()
+		return g.steps
+	}
 	if seed%5 == 4 && seed%3 != 0 {
 		g.addOrdinaryLife(seed%2 == 0)
 		return g.steps

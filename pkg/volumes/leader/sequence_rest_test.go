@@ -165,7 +165,7 @@ func (s *site) checkReleased() error {
 	all, err := s.Volumes(s.t.Context())
 	must(s.t, err)
 	for _, v := range all {
-		found, err := volumedir.At(s.machines[v.Node()].Paths.LocalStorage).Inspect(v.Directory())
+		found, err := s.inspect(v)
 		must(s.t, err)
 		if !s.isUp(v.Node()) {
 			continue
@@ -197,9 +197,9 @@ func (s *site) checkCleanedUp() error {
 // noteHolds records the holds that outlast a restore of the cluster. Only a recovery or the user ends them.
 func (s *site) noteHolds() {
 	for _, name := range s.nodes {
-		list, err := volumedir.At(s.machines[name].Paths.LocalStorage).List()
+		found, err := volumedir.At(s.machines[name].Paths.LocalStorage).InventoryOfNode(s.t.Context())
 		must(s.t, err)
-		for _, v := range list {
+		for _, v := range found.Volumes {
 			if v.Held {
 				s.heldAtRestore.Store(v.Path, true)
 			}

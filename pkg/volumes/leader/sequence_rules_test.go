@@ -39,6 +39,9 @@ func (s *site) check(before []foundCopy, e effect) violation {
 	s.state.Unlock()
 	found := s.checkKept(before, after, e, purges)
 	if found.rule == "" {
+		found = s.checkMountPoint()
+	}
+	if found.rule == "" {
 		found = s.checkFates(after)
 	}
 	if found.rule == "" && e.expires {

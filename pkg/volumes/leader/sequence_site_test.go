@@ -57,6 +57,7 @@ type site struct {
 	layout     layout
 	nodes      []string
 	hardware   map[string]*hardware
+	second     secondDisk
 	pairs      *pairs
 	clients    kubeclient.Set
 	snapshots  []savedObjects
@@ -118,6 +119,7 @@ func newSiteWith(t *testing.T, l layout) *site {
 		s.hardware[name] = &hardware{stopSources: func() {}}
 		s.addDisk(name)
 	}
+	s.addSecondDisk()
 	for _, name := range s.nodes {
 		s.startKelp(name)
 	}

@@ -175,7 +175,7 @@ func TestBackupWaitsForPostponedRelease(t *testing.T) {
 	w.provision("data", "agent", "data")
 	op := operation.NewTransfer(operation.Move, w.transferTo("shop/data", "agent"))
 	op.Transfer.Step = operation.StepStart
-	must(t, w.Operations.ChangeCleanup(t.Context(), op.CleanupOn("agent"), func(c *operation.Cleanup) { c.Add(job.Release) }))
+	must(t, w.Operations.ChangeCleanup(t.Context(), op.CleanupOn(operation.Site{Node: "agent"}), func(c *operation.Cleanup) { c.Add(job.Release) }))
 	all, err := w.Volumes(t.Context())
 	must(t, err)
 	run := &backupRun{controller: newController(w.Cluster, w.dir, fencing.Epoch{})}

@@ -32,8 +32,9 @@ func (m *mover) hasLeft(ctx context.Context, node string) (bool, error) {
 	return gone || isLostSource, err
 }
 
-// runJob runs a job for the directory on a node. It returns ErrGone if that has left the cluster.
-func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Report, error) {
+// runJob runs a job for the directory on a site. It returns ErrGone if its node has left the cluster.
+func (m *mover) runJob(ctx context.Context, at operation.Site, kind job.Kind) (job.Report, error) {
+	node := at.Node
 	gone, err := m.hasLeft(ctx, node)
 	if err != nil {
 		return job.Report{}, err
@@ -41,7 +42,7 @@ func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Rep
 	if gone {
 		return job.Report{}, job.Failf("node %s %w", node, job.ErrGone)
 	}
-	r, err := m.runInTurn(ctx, node, kind)
+	r, err := m.runInTurn(ctx, at, kind)
 	if errors.Is(err, job.ErrUnreachable) {
 		err = fmt.Errorf("%w; if it is lost, run kelp node lost %s", err, node)
 	}
@@ -49,7 +50,8 @@ func (m *mover) runJob(ctx context.Context, node string, kind job.Kind) (job.Rep
 }
 
 // runInTurn runs a job after those that use the directory, and after those that were postponed.
-func (m *mover) runInTurn(ctx context.Context, node string, kind job.Kind) (job.Report, error) {
+func (m *mover) runInTurn(ctx context.Context, at operation.Site, kind job.Kind) (job.Report, error) {
+	node := at.Node
 	jobs := m.c.Jobs
 	if m.isHasty() {
 		jobs = m.c.hastyJobs()
@@ -65,13 +67,13 @@ func (m *mover) runInTurn(ctx context.Context, node string, kind job.Kind) (job.
 	if err := m.c.catchUp(ctx, jobs, node, m.Directory); err != nil {
 		return job.Report{}, err
 	}
-	return jobs.Run(ctx, node, m.job(node, kind), nil)
+	return jobs.Run(ctx, node, m.job(at, kind), nil)
 }
 
-// job returns a job for the directory on a node.
-func (m *mover) job(node string, kind job.Kind) job.Job {
-	j := job.Job{Kind: kind, Operation: m.op.ID, Targets: []job.Target{{Directory: m.Directory, Path: m.SourcePath}}}
-	j.Origin = m.originOn(node)
+// job returns a job for the directory on a site.
+func (m *mover) job(at operation.Site, kind job.Kind) job.Job {
+	j := job.Job{Kind: kind, Operation: m.op.ID, Targets: []job.Target{m.At(at)}}
+	j.Origin = m.originOn(at)
 	j.IfMissing = m.KeepsExisting(time.Now())
 	j.IfEmpty = m.IfEmpty
 	j.Pin = kind == job.Swap && m.Batch != nil
@@ -81,7 +83,7 @@ func (m *mover) job(node string, kind job.Kind) job.Job {
 		j.IDs = []string{m.Entry}
 	}
 	if kind == job.KeepUndated {
-		j.IDs = m.Undated.Entries[node]
+		j.IDs = m.Undated.Entries[at.Node]
 	}
 	hasNewData := !m.Reversible() && m.Failed == "" && !m.Kept
 	if kind == job.Release && hasNewData && m.op.Epoch == m.c.epoch.ID {
@@ -90,14 +92,16 @@ func (m *mover) job(node string, kind job.Kind) job.Job {
 	return j
 }
 
-// wantsSubvolume reports whether the claim asks for a standby copy.
-func (m *mover) wantsSubvolume() bool { return standby.ModeOf(m.Shape.OfClaim.Annotations).WantsCopy() }
+// wantsSubvolume reports whether the claim asks for a standby copy, and can get one.
+func (m *mover) wantsSubvolume() bool {
+	return standby.ModeOf(m.Shape.OfClaim.Annotations).WantsCopy() && m.To().NodePath == ""
+}
 
 // originOn describes the directory that the transfer moves to the trash of a node.
-func (m *mover) originOn(node string) volumedir.Origin {
+func (m *mover) originOn(at operation.Site) volumedir.Origin {
 	origin := volumedir.Origin{Claim: m.Claim, Reason: volumedir.DataReplaced, Shape: m.Shape, Until: m.Stopped}
 	switch {
-	case node != m.Source: // it has kept a directory that the claim did not use
+	case at != m.From(): // it has kept a directory that the claim did not use
 		origin.Reason = volumedir.NodeLost
 		origin.Until = time.Time{}
 	case m.op.Kind == operation.Convert:
@@ -115,11 +119,11 @@ func (m *mover) originOn(node string) volumedir.Origin {
 }
 
 // runJobUnlessGone is runJob, for a job that is not needed on a node that is gone.
-func (m *mover) runJobUnlessGone(ctx context.Context, node string, kind job.Kind) error {
-	if node == "" {
+func (m *mover) runJobUnlessGone(ctx context.Context, at operation.Site, kind job.Kind) error {
+	if at.Node == "" {
 		return nil
 	}
-	if _, err := m.runJob(ctx, node, kind); !errors.Is(err, job.ErrGone) {
+	if _, err := m.runJob(ctx, at, kind); !errors.Is(err, job.ErrGone) {
 		return err
 	}
 	return nil
@@ -133,7 +137,7 @@ func (m *mover) checkPodsMayStop(ctx context.Context) error {
 	if m.Source == "" {
 		return nil
 	}
-	r, err := m.runJob(ctx, m.Source, job.Users)
+	r, err := m.runJob(ctx, m.From(), job.Users)
 	if errors.Is(err, job.ErrGone) && m.Source != m.Target {
 		return nil
 	}
@@ -156,7 +160,7 @@ func (m *mover) stopPods(ctx context.Context) error {
 	if m.hasOldData() {
 		m.c.show(ctx, m.op, "stopping the pods")
 	}
-	if err := m.runJobUnlessGone(ctx, m.Source, job.Hold); err != nil {
+	if err := m.runJobUnlessGone(ctx, m.From(), job.Hold); err != nil {
 		return err
 	}
 	if err := m.deletePods(ctx, func(node string) bool { return node == m.Source }); err != nil {
@@ -176,7 +180,7 @@ func (m *mover) awaitUnused(ctx context.Context) error {
 		return nil
 	}
 	for started := time.Now(); ; poll.Pause(ctx, m.c.Jobs.Pause/4) {
-		r, err := m.runJob(ctx, m.Source, job.Users)
+		r, err := m.runJob(ctx, m.From(), job.Users)
 		switch {
 		case errors.Is(err, job.ErrGone):
 			return nil // no step touches its directory

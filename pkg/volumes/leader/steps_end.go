@@ -14,13 +14,13 @@ func (m *mover) startPods(ctx context.Context) error {
 	if err := m.adoptPods(ctx); err != nil {
 		return err
 	}
-	postponed, err := m.runOrPostpone(ctx, m.Target, job.Release)
+	postponed, err := m.runOrPostpone(ctx, m.To(), job.Release)
 	if err != nil {
 		return err
 	}
 	if postponed {
 		m.AddNote(waitsForNode(m.Target))
-		return m.postponePods(ctx, m.Target)
+		return m.postponePods(ctx, m.To())
 	}
 	return m.replaceStrays(ctx)
 }
@@ -54,20 +54,20 @@ func (m *mover) clean(ctx context.Context, action operation.Action) error {
 func (m *mover) trashOldData(ctx context.Context, alsoOnSource bool) error {
 	err := m.checkTarget(ctx)
 	if err == nil {
-		_, err = m.runJob(ctx, m.Target, job.Clean)
+		_, err = m.runJob(ctx, m.To(), job.Clean)
 	}
 	alsoOnSource = alsoOnSource && m.Source != "" && !m.Lost
 	if errors.Is(err, job.ErrUnreachable) {
 		m.AddNote("the old data goes to the trash when node " + m.Target + " responds")
-		if err := m.postpone(ctx, m.Target, job.Clean); err != nil || !alsoOnSource {
+		if err := m.postpone(ctx, m.To(), job.Clean); err != nil || !alsoOnSource {
 			return err
 		}
-		return m.postpone(ctx, m.Source, job.Remove)
+		return m.postpone(ctx, m.From(), job.Remove)
 	}
 	if err != nil || !alsoOnSource {
 		return err
 	}
-	postponed, err := m.runOrPostpone(ctx, m.Source, job.Remove)
+	postponed, err := m.runOrPostpone(ctx, m.From(), job.Remove)
 	if postponed {
 		m.AddNote("the old data goes to the trash when node " + m.Source + " responds")
 	}
@@ -76,7 +76,7 @@ func (m *mover) trashOldData(ctx context.Context, alsoOnSource bool) error {
 
 // checkTarget returns a failure if the new directory is gone, for example with its disk.
 func (m *mover) checkTarget(ctx context.Context) error {
-	r, err := m.runJob(ctx, m.Target, job.Inspect)
+	r, err := m.runJob(ctx, m.To(), job.Inspect)
 	if problem := r.Volume.Problem(); err == nil && problem != "" {
 		return job.Failf("on node %s, %s", m.Target, job.Reason(problem))
 	}
@@ -94,7 +94,7 @@ func (m *mover) undo(ctx context.Context, action operation.Action) error {
 		tidy = []job.Kind{job.Undo, job.Clean}
 	}
 	podsMayBeStopped := m.Failed != operation.StepStage || m.IfEmpty // an import holds an empty volume from its start
-	if podsMayBeStopped && m.Source == m.Target {
+	if podsMayBeStopped && m.InPlace() {
 		return m.resumePods(ctx, tidy) // the old directory must be back before the pods
 	}
 	if podsMayBeStopped {
@@ -102,7 +102,7 @@ func (m *mover) undo(ctx context.Context, action operation.Action) error {
 			return err
 		}
 	}
-	_, err := m.runOrPostpone(ctx, m.Target, tidy...)
+	_, err := m.runOrPostpone(ctx, m.To(), tidy...)
 	if err := errors.Join(err, m.dropRepositories(ctx)); err != nil && ctx.Err() == nil {
 		m.Cause += "; the partial copy was not deleted: " + err.Error()
 	}
@@ -111,12 +111,12 @@ func (m *mover) undo(ctx context.Context, action operation.Action) error {
 
 // resumePods runs jobs on the source, and then lets pods use its directory again.
 func (m *mover) resumePods(ctx context.Context, first []job.Kind) error {
-	postponed, err := m.runOrPostpone(ctx, m.Source, append(first, job.Release)...)
+	postponed, err := m.runOrPostpone(ctx, m.From(), append(first, job.Release)...)
 	if err != nil {
 		return err
 	}
 	if postponed {
-		return m.postponePods(ctx, m.Source)
+		return m.postponePods(ctx, m.From())
 	}
 	return m.createPods(ctx, m.Source)
 }

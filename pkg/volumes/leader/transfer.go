@@ -72,7 +72,7 @@ func (m *mover) runStep(ctx context.Context, attempt int) operation.Decision {
 func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report, err error) {
 	switch action {
 	case operation.InspectTarget:
-		return m.runJob(ctx, m.Target, job.Inspect)
+		return m.runJob(ctx, m.To(), job.Inspect)
 	case operation.CheckSource:
 		err = m.checkPodsMayStop(ctx)
 	case operation.ChooseCopy:
@@ -83,7 +83,7 @@ func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report,
 		err = m.takeFromTrash(ctx)
 	case operation.ReceiveFiles:
 		m.c.show(ctx, m.op, "importing files on node %s", m.Target)
-		return m.runJob(ctx, m.Target, job.Import)
+		return m.runJob(ctx, m.To(), job.Import)
 	case operation.CopyWhilePodsRun:
 		err = m.firstPass(ctx)
 	case operation.StopPods:
@@ -92,10 +92,10 @@ func (m *mover) act(ctx context.Context, action operation.Action) (_ job.Report,
 		err = m.lastPass(ctx)
 	case operation.CloneToSubvolume:
 		m.c.show(ctx, m.op, "cloning the files into a subvolume on node %s", m.Target)
-		return m.runJob(ctx, m.Target, job.Convert)
+		return m.runJob(ctx, m.To(), job.Convert)
 	case operation.Swap: // the node checks all conditions once more
 		m.c.show(ctx, m.op, "swapping the directory on node %s", m.Target)
-		return m.runJob(ctx, m.Target, job.Swap)
+		return m.runJob(ctx, m.To(), job.Swap)
 	case operation.Bind:
 		err = m.bind(ctx)
 	case operation.StartPods:
@@ -121,7 +121,7 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 		return errors.New(t.Cause)
 	case op.Kind == operation.Move:
 		entry.Info("moved volume")
-		c.event(ctx, t.Claim, false, "VolumeMoved", fmt.Sprintf("moved from node %s to node %s", t.Source, t.Target))
+		c.event(ctx, t.Claim, false, "VolumeMoved", fmt.Sprintf("moved from %s to %s", t.From(), t.To()))
 	case op.Kind == operation.Rebind:
 		entry.WithField("path", t.Path).Info("bound volume to the new data directory")
 		c.event(ctx, t.Claim, false, "VolumeMoved", fmt.Sprintf("moved from %s to %s with the data directory of node %s", t.SourcePath, t.Path, t.Target))
@@ -140,7 +140,7 @@ func (c *controller) announce(ctx context.Context, op operation.Operation) error
 	case t.Kept && !t.IfMissing:
 		entry.Warn("did not roll back volume, because the restore of the cluster is too long ago")
 		c.event(ctx, t.Claim, true, "VolumeRollbackExpired", "kept the data, because the restore of the cluster is too long ago: kelp volume restore replaces it")
-	case t.Kept && t.Source != t.Target:
+	case t.Kept && !t.InPlace():
 		entry.Info("bound volume to the directory that the node still had")
 		c.event(ctx, t.Claim, false, "VolumeRestored", "bound to the directory that node "+t.Target+" still had")
 	case !t.Kept:

@@ -16,7 +16,7 @@ import (
 // reportDiverged warns of the newest diverged copy of each claim, for as long as this machine's trash has
 // one. That can be longer than the claim has a standby.
 func (m Machine) reportDiverged(ctx context.Context) error {
-	entries, err := volumedir.At(m.Paths.LocalStorage).Trash().ListDiverged()
+	entries, err := listDiverged(m.storage().AtHand(ctx))
 	if err != nil {
 		return err
 	}
@@ -33,8 +33,14 @@ func (m Machine) reportDiverged(ctx context.Context) error {
 }
 
 // keepEntries makes the entries that the job names stay with a warning.
-func (t *task) keepEntries() error {
-	trash := t.storage().Trash()
+func (t *task) keepEntries(ctx context.Context) (err error) {
+	for _, s := range t.storage().AtHand(ctx) {
+		err = errors.Join(err, t.keepEntriesIn(s.Trash()))
+	}
+	return err
+}
+
+func (t *task) keepEntriesIn(trash volumedir.Trash) error {
 	entries, err := trash.List()
 	for _, e := range entries {
 		if slices.Contains(t.IDs, e.ID) {

@@ -18,7 +18,7 @@ func (t *task) doInTurn(ctx context.Context, result *job.Report) error {
 	case job.SurveyStandbys, job.List, job.Prune, job.Check, job.Destroy:
 		return t.do(ctx, result) // the claims of other nodes depend on these
 	}
-	if err := disk.Responds(ctx, t.Paths.LocalStorage); err != nil {
+	if err := disk.Responds(ctx, t.storage().Dir()); err != nil {
 		return err
 	}
 	switch t.Kind {
@@ -28,10 +28,10 @@ func (t *task) doInTurn(ctx context.Context, result *job.Report) error {
 		}
 		return t.do(ctx, result)
 	}
-	done, err := t.storage().Use()
+	done, err := t.storage().In("").Use()
 	for errors.Is(err, volumedir.ErrSetup) && ctx.Err() == nil {
 		poll.Pause(ctx, time.Second)
-		done, err = t.storage().Use()
+		done, err = t.storage().In("").Use()
 	}
 	if err != nil {
 		return err

@@ -24,6 +24,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // secretsTimeout limits the request for the secrets of a job, for which a server checks its bucket.
@@ -47,6 +48,12 @@ type Machine struct {
 	Cgroups string
 	// API returns a client with the rights of the node.
 	API func() (kubernetes.Interface, error)
+
+	nodePath string // of the directory that a job or a sweeper is for
+}
+
+func (m Machine) storage() volumedir.Storage {
+	return volumedir.At(m.Paths.LocalStorage).In(m.nodePath)
 }
 
 // MachineOf returns the Machine with a configuration.

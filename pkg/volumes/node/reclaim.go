@@ -26,7 +26,7 @@ type reclaimer struct {
 }
 
 func (m Machine) reclaimer() reclaimer {
-	return reclaimer{trash: volumedir.At(m.Paths.LocalStorage).Trash(), short: disk.Short, warn: m.warnOfPurge}
+	return reclaimer{trash: m.storage().Trash(), short: disk.Short, warn: m.warnOfPurge}
 }
 
 // reclaimIfShort is reclaim, unless the disk has need bytes beyond its reserve.

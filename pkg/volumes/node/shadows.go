@@ -15,7 +15,7 @@ import (
 // prepareShadows returns a shadow of each source. One that has not changed may still do so before the freeze.
 func (t *task) prepareShadows(ctx context.Context, sources []source) (shadows []*shadow.Shadow, err error) {
 	for _, s := range sources {
-		dir, err := t.storage().MakeShadow(ctx, s.path)
+		dir, err := t.storage().In(s.at.In()).MakeShadow(ctx, s.path)
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +69,7 @@ func (t *task) saveFrozen(ctx context.Context, sources []source, since time.Time
 
 func (t *task) dropShadows(ctx context.Context, sources []source) {
 	for _, s := range sources {
-		if err := t.storage().DropShadow(context.WithoutCancel(ctx), s.path); err != nil {
+		if err := t.storage().In(s.at.In()).DropShadow(context.WithoutCancel(ctx), s.path); err != nil {
 			log.G(ctx).WithError(err).WithField("path", s.path).Warn("failed to delete temporary copy of volume")
 		}
 	}

@@ -58,5 +58,5 @@ func (t *task) checkSweeperRests() error {
 	if entries, _ := r.trash.ListExpendable(); len(entries) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the disk of %s has filled up (%w): kelp volume list --deleted shows what its trash has", t.Paths.LocalStorage, unix.ENOSPC)
+	return fmt.Errorf("the disk of %s has filled up (%w): kelp volume list --deleted shows what its trash has", t.storage().Dir(), unix.ENOSPC)
 }

@@ -99,11 +99,15 @@ func keepPlainFiles(ctx context.Context, path string) error {
 // checkDisk returns an error if the disk of the volumes is not mounted, or seems not to be. A person can overrule
 // only the guess.
 func (t *task) checkDisk(name string) error {
-	if err := t.storage().CheckMounted(); err != nil {
+	switch err := t.storage().CheckMounted(); {
+	case err != nil && t.nodePath != "":
+		return fmt.Errorf("%w; to use the default directory instead, pass --dir %s to kelp volume restore or kelp volume move", err, volumedir.DefaultDir)
+	case err != nil:
 		return err
 	}
-	marked := atomicfile.Exists(volumedir.Marker(filepath.Join(t.Paths.LocalStorage, name)))
-	if t.Overrule || marked || !atomicfile.Exists(t.Paths.LocalStorage) {
+	marked := atomicfile.Exists(volumedir.Marker(filepath.Join(t.storage().Dir(), name)))
+	isNewMachine := t.nodePath == "" && !atomicfile.Exists(t.Paths.LocalStorage)
+	if t.Overrule || marked || isNewMachine {
 		return nil
 	}
 	if err := t.storage().CheckDisk(); err != nil {

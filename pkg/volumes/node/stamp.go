@@ -17,7 +17,8 @@ func (t *task) stampBackup(ctx context.Context, at job.Target) descent.Stamp {
 	if at.History == nil || volumedir.IsStaticName(at.Directory) {
 		return nil
 	}
-	stamp := t.storage().Stamp(at.Directory)
+	storage := t.storage().In(at.In())
+	stamp := storage.Stamp(at.Directory)
 	if len(stamp) == 0 {
 		stamp = at.History.Inherited
 	}
@@ -28,7 +29,7 @@ func (t *task) stampBackup(ctx context.Context, at job.Target) descent.Stamp {
 		run = volumedir.NewID()
 	}
 	next := stamp.Advance(run, at.History.After)
-	if err := t.storage().SetStamp(at.Directory, next); err != nil {
+	if err := storage.SetStamp(at.Directory, next); err != nil {
 		log.G(ctx).WithError(err).WithField("path", at.Path).Warn("failed to record backup in history of volume")
 		return stamp.Advance("", at.History.After)
 	}

@@ -90,7 +90,7 @@ func (t *task) isForPair() bool {
 	return t.Kind == job.CreateStandby || t.Kind == job.RetireStandby || t.Kind == job.AssignStandby
 }
 
-func (t *task) surveyStandbys(result *standby.Survey) error {
+func (t *task) surveyStandbys(ctx context.Context, result *standby.Survey) error {
 	if died := t.Sources.DiskDied(); !died.IsZero() {
 		*result = standby.Survey{DiskDied: died, Sources: t.Sources.Survey(), Now: time.Now()}
 		return nil
@@ -106,15 +106,16 @@ func (t *task) surveyStandbys(result *standby.Survey) error {
 		return err
 	}
 	result.Room = space.Spare() - btrfs.ReceiveRoom(space)
-	result.Volumes, err = t.listSubvolumes()
+	all := t.storage().AtHand(ctx)
+	result.Volumes, err = t.listSubvolumes(all)
 	if err != nil {
 		return err
 	}
 	if len(t.IDs) > 0 {
-		result.Stamps = t.storage().Stamps()
+		result.Stamps = stampsOf(all)
 	}
 	for _, id := range t.IDs {
-		arrived, err := t.storage().HasArrived(id)
+		arrived, err := hasArrived(all, id)
 		if err != nil {
 			return err
 		}
@@ -124,7 +125,7 @@ func (t *task) surveyStandbys(result *standby.Survey) error {
 	if err != nil {
 		return err
 	}
-	result.Diverged, err = t.storage().Trash().ListDiverged()
+	result.Diverged, err = listDiverged(all)
 	if err != nil {
 		return err
 	}
@@ -135,8 +136,12 @@ func (t *task) surveyStandbys(result *standby.Survey) error {
 }
 
 // listSubvolumes returns the value of standby.Survey.Volumes.
-func (t *task) listSubvolumes() (map[string]string, error) {
+func (t *task) listSubvolumes(all []volumedir.Storage) (map[string]string, error) {
 	list, err := t.storage().List()
+	for _, other := range all[1:] {
+		more, _ := other.List() // a volume that is not listed counts as out of reach
+		list = append(more, list...)
+	}
 	found := map[string]string{}
 	for _, v := range list {
 		subvolume, err := btrfs.Inspect(v.Path)

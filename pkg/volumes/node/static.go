@@ -17,7 +17,7 @@ func (t *task) checkStatic(path string) error {
 	if err := disk.Responds(context.Background(), path); err != nil {
 		return err
 	}
-	v, err := t.storage().InspectStatic(path)
+	v, err := t.storage().In("").InspectStatic(path)
 	if err == nil && v.State == volumedir.Missing {
 		return fmt.Errorf("directory %s is missing or empty", path)
 	}

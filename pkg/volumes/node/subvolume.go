@@ -71,10 +71,10 @@ func (t *task) canSnapshot(sources []source) bool {
 		return false
 	}
 	found, err := btrfs.Inspect(sources[0].path)
-	if err != nil || found.HasNested || btrfs.Check(t.Paths.LocalStorage) != nil {
+	if err != nil || found.HasNested || btrfs.Check(t.storage().Dir()) != nil {
 		return false
 	}
-	space, err := disk.Measure(t.Paths.LocalStorage)
+	space, err := disk.Measure(t.storage().Dir())
 	return err == nil && space.Spare() > btrfs.Headroom(space)
 }
 

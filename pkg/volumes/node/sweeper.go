@@ -38,6 +38,9 @@ type Sweeper struct {
 	// again for that. It is nil on an agent.
 	BackupsGiveWay func(context.Context) (isDone bool)
 
+	machine Machine
+	others  map[string]*Sweeper // by node path; only Run uses it
+
 	pressure func() disk.Pressure // of the disk of the trash
 	// patience is how long a shortage must last before an entry goes that is not superseded.
 	patience time.Duration
@@ -64,7 +67,9 @@ func NewSweeper(cfg config.Config) *Sweeper {
 // Sweeper returns a Sweeper of the machine that keeps entries for a time.
 func (m Machine) Sweeper(keep time.Duration) *Sweeper {
 	s := &Sweeper{reclaimer: m.reclaimer(), Ask: m.AskServers, refusals: map[string]refusal{}, sizes: map[string]disks.Share{}}
-	s.pressure = func() disk.Pressure { return disk.PressureOn(m.Paths.RunDir, m.Paths.LocalStorage) }
+	s.machine = m
+	s.others = map[string]*Sweeper{}
+	s.pressure = func() disk.Pressure { return disk.PressureOn(m.Paths.RunDir, m.storage().Dir()) }
 	s.keep.Store(int64(keep))
 	return s
 }
@@ -91,7 +96,7 @@ func (s *Sweeper) Sweep(ctx context.Context) error {
 		return nil // kelp volume setup is copying the trash
 	}
 	defer done()
-	return s.sweep(ctx, time.Now())
+	return errors.Join(s.sweep(ctx, time.Now()), s.sweepOthers(ctx))
 }
 
 func (s *Sweeper) sweep(ctx context.Context, now time.Time) error {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -21,8 +22,6 @@ type task struct {
 	progress func(done, total int64)
 	inboxes  *job.Inboxes
 }
-
-func (t *task) storage() volumedir.Storage { return volumedir.At(t.Paths.LocalStorage) }
 
 // check returns an error if a name in the job could lead outside the volumes or the repositories.
 func (t *task) check() error {
@@ -44,6 +43,8 @@ func (t *task) check() error {
 			return fmt.Errorf("%s has no repository %q", t.Name, at.Repository)
 		case !onServer && !volumedir.ValidName(at.Directory) && !volumedir.IsStaticName(at.Directory):
 			return fmt.Errorf("invalid volume name %q", at.Directory)
+		case at.In() != "" && nodepaths.Check(at.In()) != nil:
+			return nodepaths.Check(at.In())
 		}
 	}
 	return nil
@@ -61,7 +62,7 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 		}
 		return t.listTrash(ctx, result)
 	case job.SurveyStandbys:
-		return t.surveyStandbys(&result.Standbys)
+		return t.surveyStandbys(ctx, &result.Standbys)
 	case job.MakeStandbyRoom:
 		return t.makeRoomForStandby(ctx)
 	case job.CreateStandby:
@@ -73,7 +74,7 @@ func (t *task) do(ctx context.Context, result *job.Report) (err error) {
 	case job.Purge:
 		return t.purge(ctx)
 	case job.KeepForgotten, job.KeepUndated:
-		return t.keepEntries()
+		return t.keepEntries(ctx)
 	case job.Date:
 		t.date(ctx, result)
 		return nil
@@ -145,6 +146,9 @@ func (t *task) inspect(ctx context.Context, at job.Target, result *job.Report) e
 	if err := t.checkDisk(at.Directory); err != nil {
 		result.Unmounted = err.Error()
 	}
+	if err := t.storage().Adopt(); err != nil {
+		return err
+	}
 	err := t.storage().CheckFollowed(ctx, at.Path)
 	if errors.As(err, new(volumedir.LeftBehindError)) {
 		result.LeftBehind = err.Error()
@@ -170,7 +174,7 @@ func (t *task) findHidden(result *job.Report) error {
 
 // own returns the volume of a target, or an error if its PersistentVolume has another directory.
 func (t *task) own(at job.Target) (volumedir.Volume, error) {
-	v, err := t.storage().Inspect(at.Directory)
+	v, err := t.storage().In(at.In()).Inspect(at.Directory)
 	if err == nil && v.Path != at.Path {
 		err = fmt.Errorf("directory %s is not in the storage directory %s of node %s", at.Path, t.Paths.LocalStorage, t.Name)
 	}
@@ -179,7 +183,7 @@ func (t *task) own(at job.Target) (volumedir.Volume, error) {
 
 // measureAll reports the space that each volume takes.
 func (t *task) measureAll(ctx context.Context, result *job.Report) error {
-	found, err := t.storage().Inventory()
+	found, err := t.storage().InventoryOfNode(ctx)
 	result.Used, result.Unwritable = map[string]int64{}, found.ReadOnly || found.Full
 	t.measureStatic(ctx, result)
 	if len(found.Volumes)+len(t.Static) > 0 {

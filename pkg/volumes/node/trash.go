@@ -9,6 +9,7 @@ import (
 	"github.com/containerd/log"
 	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
@@ -19,16 +20,26 @@ import (
 func (t *task) listTrash(ctx context.Context, result *job.Report) error {
 	space, _ := disk.Measure(t.Paths.LocalStorage) // without figures, a stage checks for itself
 	result.Disk = &job.Disk{Total: space.Total, Free: space.Free, Reserve: space.Reserve()}
-	result.Stamps = t.storage().Stamps()
-	trash := t.storage().Trash()
-	entries, err := trash.List()
+	all := t.storage().AtHand(ctx)
+	result.Stamps = stampsOf(all)
 	limited, cancel := context.WithTimeout(ctx, job.MeasureTrashTimeout)
 	defer cancel()
+	for _, s := range all {
+		if err := t.listTrashOf(limited, s, result); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *task) listTrashOf(limited context.Context, s volumedir.Storage, result *job.Report) error {
+	trash := s.Trash()
+	entries, err := trash.List()
 	for _, e := range entries {
 		if t.Claim != "" && e.Claim != t.Claim && e.Claim != "" {
 			continue
 		}
-		d := job.Deleted{Entry: e, Bytes: -1, AgeSeconds: int64(trash.Age(e).Seconds())}
+		d := job.Deleted{Entry: e, NodePath: s.NodePath(), Bytes: -1, AgeSeconds: int64(trash.Age(e).Seconds())}
 		d.Empty = e.Reason != volumedir.DataReplaced && isEmpty(limited, trash.Path(e.ID))
 		if t.Unmeasured {
 			result.Trash = append(result.Trash, d)
@@ -79,10 +90,10 @@ func (t *task) date(ctx context.Context, result *job.Report) {
 	defer cancel()
 	result.Trees = map[string]job.Tree{}
 	for _, directory := range t.IDs {
-		if !volumedir.ValidName(directory) {
+		if job.TreeID(directory) != directory || !volumedir.ValidName(filepath.Base(directory)) {
 			continue
 		}
-		u, err := measure(limited, filepath.Join(t.Paths.LocalStorage, directory))
+		u, err := measure(limited, filepath.Join(t.storage().Of(directory).Dir(), filepath.Base(directory)))
 		tree := job.Tree{Changed: u.changed}
 		if err == nil {
 			tree.Bytes = u.bytes
@@ -94,12 +105,15 @@ func (t *task) date(ctx context.Context, result *job.Report) {
 // purge deletes the entries that the job names.
 func (t *task) purge(ctx context.Context) error {
 	var failed []error
-	for _, id := range t.IDs {
-		if err := t.storage().Trash().Purge(ctx, id); err != nil {
-			failed = append(failed, err)
-			continue
+	for _, s := range t.storage().AtHand(ctx) {
+		for _, id := range t.IDs {
+			existed := atomicfile.Exists(s.Trash().Path(id))
+			if err := s.Trash().Purge(ctx, id); err != nil {
+				failed = append(failed, err)
+			} else if existed {
+				log.G(ctx).WithField("path", s.Trash().Path(id)).Info("purged volume from the trash")
+			}
 		}
-		log.G(ctx).WithField("path", t.storage().Trash().Path(id)).Info("purged volume from the trash")
 	}
 	return errors.Join(failed...)
 }

@@ -69,14 +69,17 @@ func (w *Worker) Run(ctx context.Context) error {
 	w.Sources.FenceNow(ctx)
 	w.machine.finishInterrupted(ctx, &jobs)
 	storage := volumedir.At(w.machine.Paths.LocalStorage)
-	_ = storage.DropShadows(ctx) // the next backup tries again
+	for _, each := range storage.AtHand(ctx) {
+		_ = each.DropShadows(ctx) // the next backup tries again
+	}
 	jobs.Go(func() {
 		_ = poll.Loop{Every: staticInterval}.Run(ctx, func(context.Context) error { storage.NoteStaticData(); return nil }) // ends with ctx
 	})
 	jobs.Go(func() { storage.KeepPrivate(ctx) })
 	jobs.Go(func() { w.machine.announce(ctx) })
-	jobs.Go(func() { _ = poll.Loop{Every: mountsInterval}.Run(ctx, w.machine.checkMounts) })      // ends with ctx
-	jobs.Go(func() { _ = poll.Loop{Every: divergedInterval}.Run(ctx, w.machine.reportDiverged) }) // ends with ctx
+	jobs.Go(func() { _ = poll.Loop{Every: mountsInterval}.Run(ctx, w.machine.checkMounts) })          // ends with ctx
+	jobs.Go(func() { _ = poll.Loop{Every: divergedInterval}.Run(ctx, w.machine.reportDiverged) })     // ends with ctx
+	jobs.Go(func() { _ = poll.Loop{Every: divergedInterval}.Run(ctx, w.machine.reportMissingDisks) }) // ends with ctx
 	for {
 		select {
 		case <-ctx.Done():
@@ -128,6 +131,9 @@ func (w *Worker) run(ctx context.Context, r *running, earlier []*running) {
 		defer w.mu.Unlock()
 		r.report.Bytes, r.report.Total = done, total
 	}}
+	if len(t.Targets) > 0 {
+		t.nodePath = t.Targets[0].In()
+	}
 	result := job.Report{Done: true, Started: time.Now()}
 	if err := errors.Join(ctx.Err(), t.check()); err != nil {
 		result.Error = err.Error()

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,17 +10,32 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// Move moves the volume of a claim to a node. It leaves the other claims of the same pods where they are, and names
-// them.
+// Move moves the volume of a claim to a node, into the same node path. It leaves the other claims of the same pods where
+// they are, and names them.
 func (c Planner) Move(ctx context.Context, claim, node string, show progress.Func) Result {
-	if op, err := c.Operations.Get(ctx, operation.TransferName(claim)); err == nil && op.Active() && op.Kind == operation.Move && op.Transfer.Target == node {
-		return c.result(ctx, op, nil, show)
+	return c.MoveInto(ctx, claim, node, "", show)
+}
+
+// MoveInto is Move with the choice of a node path, or of volumedir.DefaultDir. Either node or dir may be "", to keep it.
+func (c Planner) MoveInto(ctx context.Context, claim, node, dir string, show progress.Func) Result {
+	if op, err := c.Operations.Get(ctx, operation.TransferName(claim)); err == nil && op.Active() && op.Kind == operation.Move {
+		wanted := *op.Transfer
+		wanted.Target = cmp.Or(node, wanted.Source)
+		wanted.TargetDir = dir
+		if wanted.To() == op.Transfer.To() {
+			return c.result(ctx, op, nil, show)
+		}
 	}
 	t, err := c.planMove(ctx, claim, node)
-	if err != nil || t.Source == t.Target {
-		return Result{Claim: claim, Node: node, Err: err}
+	t.TargetDir = dir
+	if err == nil && dir != "" && volumedir.IsStaticName(t.Directory) {
+		err = errStaticDir
+	}
+	if err != nil || t.InPlace() {
+		return Result{Claim: claim, Node: t.Target, NodePath: t.To().NodePath, Err: err}
 	}
 	if err := c.checkRoomForMove(ctx, t); err != nil {
 		return Result{Claim: claim, Node: node, Err: err}
@@ -44,13 +60,16 @@ func (c Planner) planMove(ctx context.Context, claim, node string) (t operation.
 	if t.Lost {
 		return t, fmt.Errorf("its node %s %w: use kelp volume restore", t.Source, job.ErrGone)
 	}
-	t.Target, err = c.place(ctx, node, "", nil)
+	t.Target, err = c.place(ctx, cmp.Or(node, t.Source), "", nil)
 	return t, err
 }
 
 // checkRoomForMove returns an error if the volume does not fit on a target that has data in its trash. In all other
 // cases, and if a node does not respond, the move itself reports the cause.
 func (c Planner) checkRoomForMove(ctx context.Context, t operation.Transfer) error {
+	if t.To().NodePath != "" {
+		return nil
+	}
 	if _, works, err := c.PairForMove(ctx, t); err != nil || works {
 		return nil // A standby copy has its room already.
 	}
@@ -91,7 +110,10 @@ func (c Planner) noteLeftBehind(ctx context.Context, t *operation.Transfer) erro
 	return err
 }
 
-var errNoDirectory = errors.New("its directory is missing")
+var (
+	errNoDirectory = errors.New("its directory is missing")
+	errStaticDir   = errors.New("it has a static volume, which stays in its directory")
+)
 
 // sizeOf returns the bytes that a local volume uses on its node.
 func (c Planner) sizeOf(ctx context.Context, v volumes.Volume) (int64, error) {

@@ -17,7 +17,7 @@ func (c Planner) PairForMove(ctx context.Context, t operation.Transfer) (id stri
 		return "", false, err
 	}
 	for _, r := range all {
-		if !r.State.Live() || r.Primary != t.Source || r.Standby != t.Target || r.Directory != t.Directory {
+		if !r.State.Live() || t.From() != (operation.Site{Node: r.Primary}) || t.To() != (operation.Site{Node: r.Standby}) || r.Directory != t.Directory {
 			continue
 		}
 		source, err := c.SurveyStandbys(ctx, t.Source)

@@ -135,6 +135,9 @@ func (p *Plan) take(t operation.Transfer) {
 	t.Take(p.Choice)
 	if t.Claim != p.Taken.Claim { // a copy in another claim starts a history of its own
 		t.Origin = ""
+		if t.Source != "" { // like an import, it continues the history of the volume that it replaces
+			t.Stamp = nil
+		}
 	}
 	p.transfer = t
 	p.Node = cmp.Or(p.Node, t.Target)

@@ -16,6 +16,7 @@ import (
 // Result is how a restore, undelete or move has ended.
 type Result struct {
 	Claim, Node string
+	NodePath    string // "" for the default directory
 	// From is the kind of copy that the claim has got, and DataTime until when that has all writes. From is
 	// "" for a move or an import.
 	From     copies.Kind
@@ -134,7 +135,7 @@ func (c Planner) begin(ctx context.Context, kind operation.Kind, t operation.Tra
 			return op, err
 		}
 		return op, c.Operations.Submit(ctx, op)
-	case busy.Running.Kind == kind && other.Target == t.Target && other.Backup.ID == t.Backup.ID && other.Entry == t.Entry:
+	case busy.Running.Kind == kind && other.To() == t.To() && other.Backup.ID == t.Backup.ID && other.Entry == t.Entry:
 		return busy.Running, nil
 	}
 	return op, busy
@@ -145,7 +146,7 @@ func (c Planner) result(ctx context.Context, op operation.Operation, err error, 
 		op, err = c.Wait(ctx, op, show)
 	}
 	t := op.Transfer
-	r := Result{Claim: t.Claim, Node: t.Target, DataTime: t.DataTime, Note: t.Notes(), Err: err}
+	r := Result{Claim: t.Claim, Node: t.Target, NodePath: t.To().NodePath, DataTime: t.DataTime, Note: t.Notes(), Err: err}
 	switch {
 	case t.Kept:
 		r.From = copies.Directory

@@ -37,12 +37,12 @@ func (c Planner) checkRoom(ctx context.Context, found volumes.Found, plans []Pla
 	}
 }
 
-// bytesToWrite returns the space that the plan needs on its node, as far as that is known.
+// bytesToWrite returns the space that the plan needs on its node, as far as that is known. The node itself checks a node path.
 func (p Plan) bytesToWrite() (bytes int64) {
 	if !p.begins() {
 		return 0
 	}
-	if p.Taken.Kind == copies.Backup && !volumedir.IsStaticName(p.transfer.Directory) {
+	if p.Taken.Kind == copies.Backup && !volumedir.IsStaticName(p.transfer.Directory) && p.transfer.To().NodePath == "" {
 		bytes = max(p.Taken.Backup.Used, 0)
 	}
 	for _, m := range p.Moves {
@@ -113,7 +113,7 @@ func dispensableOn(f volumes.Found, node string, spares func(claim string) bool)
 		exists := f.Facts.ClaimsByName[d.Claim] != nil
 		isAtHand := slices.ContainsFunc(f.Of(d.Claim), func(c copies.Copy) bool { return c.State == copies.InUse })
 		switch {
-		case !d.Expendable(), spares(d.Claim), uses[d.ID] > 1:
+		case !d.Expendable(), d.NodePath != "", spares(d.Claim), uses[d.ID] > 1:
 		case exists && (!isAtHand || d.Reason == volumedir.ClaimDeleted):
 		case d.IsSuperseded():
 			spare = append(spare, d)

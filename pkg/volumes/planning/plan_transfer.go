@@ -28,8 +28,13 @@ func (c Planner) transferInto(ctx context.Context, found volumes.Found, r claimR
 		return c.transferToNew(ctx, found, claim, from)
 	case v.Claim.DeletionTimestamp != nil:
 		return operation.Transfer{}, fmt.Errorf("claim %s is being deleted: delete the pods that use it, and try again when it is gone", claim)
-	case r.to != "":
+	case r.to == "":
+	case from.Kind != copies.Backup:
 		return operation.Transfer{}, fmt.Errorf("claim %s has a volume already: choose another name", claim)
+	case volumedir.IsStatic(v.PV):
+		return operation.Transfer{}, fmt.Errorf("claim %s has a static volume, which has no trash for its data: choose another name", claim)
+	case !r.replace:
+		return operation.Transfer{}, fmt.Errorf("claim %s has a volume already: --replace moves its data to the trash", claim)
 	}
 	return c.requestedTransferOf(ctx, v)
 }
@@ -119,7 +124,7 @@ func ShapeFor(c copies.Copy) volumedir.Shape {
 		const gibibyte = 1 << 30
 		s = volumedir.Shape{
 			Class: "local-path", Bytes: (max(c.Bytes, 0)/gibibyte + 1) * gibibyte, Policy: corev1.PersistentVolumeReclaimDelete,
-			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}, Node: c.Node,
+			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}, Node: c.Node, NodePath: c.NodePath(),
 		}
 	}
 	if c.Origin == "" {

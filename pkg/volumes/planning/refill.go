@@ -129,7 +129,8 @@ func (c Planner) planRefill(ctx context.Context, found volumes.Found, v DeletedV
 // mounted late.
 func (p *Plan) keepUnseenDirectory() {
 	p.transfer.IfMissing = !slices.ContainsFunc(p.PassedOver, func(other copies.Copy) bool {
-		return other.Kind == copies.Directory && other.Volume == p.transfer.Volume && other.Node == p.transfer.Target
+		return other.Kind == copies.Directory && other.Volume == p.transfer.Volume && other.Node == p.transfer.Target &&
+			other.NodePath() == p.transfer.To().NodePath
 	})
 }
 

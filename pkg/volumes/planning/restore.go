@@ -4,20 +4,27 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"time"
 
+	"github.com/kelp-project/kelp/pkg/internal/printable"
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes"
 	"github.com/kelp-project/kelp/pkg/volumes/copies"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // RestoreRequest describes a restore. Claims are namespace/name.
 type RestoreRequest struct {
 	Claim    string
-	Snapshot string // "" for the newest backup
-	Node     string // "" for the node of the volume, or any if that is gone
-	To       string // a claim without a volume that gets the data instead, or ""
+	Snapshot string    // "" for the newest backup
+	Before   time.Time // of the newest backup, or zero
+	Node     string    // "" for the node of the volume, or any if that is gone
+	Dir      string    // a node path or volumedir.DefaultDir, or "" for that of the volume
+	To       string    // a claim that gets the data instead, or ""
+	Replace  bool      // To may have a volume, whose data goes to the trash
 	Prefer   copies.Preference
 	Questions
 }
@@ -33,8 +40,8 @@ type UndeleteRequest struct {
 
 // Restore replaces the data of a claim with a backup. It creates the claim if that does not exist.
 func (c Planner) Restore(ctx context.Context, r RestoreRequest, show progress.Func) Result {
-	rule := copies.Rule{Wants: copies.Backup, Snapshot: r.Snapshot, Prefer: r.Prefer}
-	return c.recoverClaim(ctx, claimRequest{claim: r.Claim, to: r.To, node: r.Node, rule: rule, Questions: r.Questions}, show)
+	rule := copies.Rule{Wants: copies.Backup, Snapshot: r.Snapshot, Before: r.Before, Prefer: r.Prefer}
+	return c.recoverClaim(ctx, claimRequest{claim: r.Claim, to: r.To, replace: r.Replace, node: r.Node, dir: r.Dir, rule: rule, Questions: r.Questions}, show)
 }
 
 // Undelete makes an entry of the trash the volume of its claim, on the node that has it. The current
@@ -46,8 +53,9 @@ func (c Planner) Undelete(ctx context.Context, r UndeleteRequest, show progress.
 
 // claimRequest is what a restore and an undelete have in common.
 type claimRequest struct {
-	claim, to, node string
-	rule            copies.Rule
+	claim, to, node, dir string
+	replace              bool
+	rule                 copies.Rule
 	Questions
 }
 
@@ -86,6 +94,9 @@ func (c Planner) planClaim(ctx context.Context, found volumes.Found, r claimRequ
 	}
 	p := Plan{Claim: r.receiver(), Node: r.node}
 	p.setChoice(c.chooseFor(ctx, found, r, prefer))
+	if p.Err != nil && p.Claim != r.claim {
+		p.Err = fmt.Errorf("from %s: %w", r.claim, p.Err)
+	}
 	if p.Err != nil || p.Taken.State == copies.InUse {
 		return p
 	}
@@ -97,11 +108,28 @@ func (c Planner) planClaim(ctx context.Context, found volumes.Found, r claimRequ
 		p.Err = err
 		return p
 	}
-	if v, exists := found.VolumeOf(r.receiver()); exists && !p.Taken.IsOf(v.Identity()) {
+	if v, exists := found.VolumeOf(r.receiver()); exists && !p.ForCopy && !p.Taken.IsOf(v.Identity()) {
 		t.AddNote("the data is of another volume that a claim with this name has had")
 	}
 	p.take(t)
+	if r.dir != "" {
+		p.chooseDir(r.dir)
+	}
 	return p
+}
+
+// chooseDir sends a backup to a node path or the default directory. Other copies stay on their disk.
+func (p *Plan) chooseDir(dir string) {
+	wanted := p.transfer
+	wanted.TargetDir = dir
+	switch {
+	case volumedir.IsStaticName(wanted.Directory):
+		p.Err = errStaticDir
+	case p.Taken.Kind == copies.Backup:
+		p.transfer = wanted
+	case wanted.To() != p.transfer.To():
+		p.transfer.AddNote("the data stays in the directory that has it: kelp volume move " + p.Claim + " --dir " + printable.ShellWord(dir))
+	}
 }
 
 // continues reports whether an operation is that of the same request. Its entry has left the trash, so the
@@ -124,6 +152,13 @@ func (c Planner) chooseFor(ctx context.Context, found volumes.Found, r claimRequ
 	if rule.Entry != "" {
 		all = slices.Concat(all, found.Of("")) // a damaged description has no claim
 	}
+	var err error
+	if rule.Wants == copies.Backup && rule.Snapshot == "" {
+		rule.Of, err = copies.Meant(all, identityOf(found, r.claim), rule.Before)
+	}
+	if err != nil {
+		return copies.Choice{}, err
+	}
 	if r.receiver() != r.claim {
 		return chooseForCopy(found, r.claim, all, rule)
 	}
@@ -137,7 +172,7 @@ func (c Planner) chooseFor(ctx context.Context, found volumes.Found, r claimRequ
 			rule.Without = v.Node()
 		}
 		newestByDefault := lost && rule.Prefer == "" && rule.Wants == copies.Backup
-		namesNothing := rule.Snapshot == "" && rule.Wants == copies.Backup
+		namesNothing := rule.Snapshot == "" && rule.Before.IsZero() && rule.Wants == copies.Backup
 		if namesNothing && (newestByDefault || rule.Prefer == copies.PreferNewest) {
 			own := copies.Rule{Of: v.Identity(), Into: rule.Into, Without: rule.Without}
 			choice, err := found.ChooseAmong(r.claim, all, own)
@@ -148,6 +183,14 @@ func (c Planner) chooseFor(ctx context.Context, found volumes.Found, r claimRequ
 	}
 	rule.Prefer = prefer
 	return found.ChooseAmong(r.claim, all, rule)
+}
+
+// identityOf returns zero for a claim without a volume.
+func identityOf(f volumes.Found, claim string) copies.Identity {
+	if v, exists := f.VolumeOf(claim); exists {
+		return v.Identity()
+	}
+	return copies.Identity{}
 }
 
 // chooseForCopy is chooseFor if another claim gets the data. The original stays, so there is nothing to ask.

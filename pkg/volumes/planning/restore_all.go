@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/progress"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -19,8 +20,10 @@ import (
 type RestoreAllRequest struct {
 	Claims    []string // namespace/name; nil for all claims of Namespace
 	Namespace string
-	Snapshot  string // "" for the newest snapshot with one of the volumes
-	Node      string // "" for the node of each volume, or any if that is gone
+	Snapshot  string    // "" for the newest snapshot with one of the volumes
+	Before    time.Time // of all backups in that snapshot, or zero
+	Node      string    // "" for the node of each volume, or any if that is gone
+	Dir       string    // as in a RestoreRequest
 	Questions
 }
 
@@ -79,7 +82,7 @@ func (c Planner) planAll(ctx context.Context, r RestoreAllRequest) ([]Plan, erro
 			return nil, operation.BusyError{Running: op}
 		}
 		rule := copies.Rule{Wants: copies.Backup, Snapshot: snapshot, Prefer: copies.PreferBackup}
-		plans = append(plans, c.planClaim(ctx, found, claimRequest{claim: claim, node: r.Node, rule: rule}, rule.Prefer))
+		plans = append(plans, c.planClaim(ctx, found, claimRequest{claim: claim, node: r.Node, dir: r.Dir, rule: rule}, rule.Prefer))
 	}
 	plans[len(plans)-1].transfer.AddNote(app.noteOthers(claims))
 	if err := c.arrange(ctx, found, plans, layout{named: r.Node, spares: r.covers}); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/hint"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -32,6 +33,13 @@ func applicationOf(f volumes.Found, r RestoreAllRequest, sets []volumes.Set) app
 			}
 		}
 	}
+	tooNew := map[string]bool{} // by set
+	for _, c := range app.backups {
+		if !r.Before.IsZero() && c.Time.After(r.Before) {
+			tooNew[c.Backup.Set] = true
+		}
+	}
+	app.backups = slices.DeleteFunc(app.backups, func(c copies.Copy) bool { return tooNew[c.Backup.Set] })
 	isOutOfReach := func(c copies.Copy) bool { return c.State == copies.Gone || c.State == copies.Unreachable }
 	if reachable := slices.DeleteFunc(slices.Clone(app.backups), isOutOfReach); r.Snapshot == "" && len(reachable) > 0 {
 		app.backups = reachable
@@ -48,7 +56,8 @@ func (a application) resume() (plans []Plan) {
 			continue
 		}
 		snapshot, _ := a.snapshot() // choose reports a wrong name
-		sameSnapshot := a.Snapshot == "" || snapshot == t.Backup.Set
+		takesNewest := a.Snapshot == "" && a.Before.IsZero()
+		sameSnapshot := takesNewest || snapshot == t.Backup.Set
 		sameNode := a.Node == "" || a.Node == t.Target
 		sameRequest := sameSnapshot && sameNode && a.hasClaimsOf(*t.Batch, t.Backup.Set)
 		for _, claim := range t.Batch.Claims {
@@ -72,6 +81,9 @@ func (a application) hasClaimsOf(batch operation.Batch, snapshot string) bool {
 
 // snapshot returns the full name of the requested snapshot.
 func (a application) snapshot() (string, error) {
+	if len(a.backups) == 0 && !a.Before.IsZero() {
+		return "", hint.New("there is no backup from before "+a.Before.UTC().Format(time.RFC3339), "kelp volume list CLAIM shows the backups")
+	}
 	if len(a.backups) == 0 && a.Claims != nil {
 		return "", hint.New("none of these claims has a backup", "kelp volume list shows the claims")
 	}

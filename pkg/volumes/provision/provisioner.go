@@ -55,10 +55,11 @@ func (p *provisioner) Provision(ctx context.Context, o controller.ProvisionOptio
 	if err != nil {
 		return nil, controller.ProvisioningFinished, fmt.Errorf("list PersistentVolumes: %w", err)
 	}
+	nodePath := nodePathOf(o.StorageClass)
 	others := slices.ContainsFunc(all, func(pv *corev1.PersistentVolume) bool {
-		return volumedir.NodeOf(pv) == o.SelectedNodeName && pv.Status.Phase == corev1.VolumeBound
+		return volumedir.NodeOf(pv) == o.SelectedNodeName && volumedir.NodePathOf(volumedir.PathOf(pv)) == nodePath && pv.Status.Phase == corev1.VolumeBound
 	})
-	how := creation{others: others, subvolume: standby.ModeOf(o.PVC.Annotations).WantsCopy()}
+	how := creation{nodePath: nodePath, others: others, subvolume: nodePath == "" && standby.ModeOf(o.PVC.Annotations).WantsCopy()}
 	path, err := p.nodes.create(ctx, o.SelectedNodeName, directoryOf(o), how)
 	if err != nil {
 		return nil, controller.ProvisioningReschedule, err
@@ -110,6 +111,7 @@ type nodes struct{ client *peer.Nodes }
 
 // creation is how a node creates a volume.
 type creation struct {
+	nodePath  string
 	others    bool // it first checks that the disk of its other volumes is there
 	subvolume bool
 }
@@ -117,12 +119,18 @@ type creation struct {
 // create creates a volume on a node and returns its path.
 func (n *nodes) create(ctx context.Context, node, volume string, how creation) (string, error) {
 	query := url.Values{othersQuery: {strconv.FormatBool(how.others)}, subvolumeQuery: {strconv.FormatBool(how.subvolume)}}
+	if how.nodePath != "" {
+		query.Set(nodePathQuery, how.nodePath)
+	}
 	path, err := n.client.Do(ctx, http.MethodPut, pathAt(node, volume)+"?"+query.Encode())
 	if err != nil {
 		return "", fmt.Errorf("create volume on node %s: %w", node, err)
 	}
 	if !volumedir.IsPathOf(path, volume) {
 		return "", fmt.Errorf("create volume on node %s: node returned invalid path %q", node, path)
+	}
+	if volumedir.NodePathOf(path) != how.nodePath {
+		return "", fmt.Errorf("create volume on node %s: parameter %s: %w", node, volumedir.NodePathParameter, peer.ErrUnsupported)
 	}
 	return path, nil
 }

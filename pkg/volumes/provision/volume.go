@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
 
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
@@ -29,6 +30,14 @@ func directoryOf(o controller.ProvisionOptions) string {
 	return volumedir.Name(o.PVName, o.PVC.Namespace, o.PVC.Name)
 }
 
+// nodePathOf returns "" for a class with the default directory.
+func nodePathOf(class *storagev1.StorageClass) string {
+	if class.Parameters[volumedir.NodePathParameter] == "" {
+		return ""
+	}
+	return filepath.Clean(class.Parameters[volumedir.NodePathParameter])
+}
+
 // check returns an error if a claim is not supported.
 func check(o controller.ProvisionOptions) error {
 	if o.SelectedNodeName == "" {
@@ -37,10 +46,12 @@ func check(o controller.ProvisionOptions) error {
 	if o.PVC.Spec.Selector != nil {
 		return errors.New("selectors are not supported")
 	}
-	// These parameters of local-path-provisioner change the location of the data.
-	for _, name := range []string{"nodePath", "pathPattern"} {
-		if _, given := o.StorageClass.Parameters[name]; given {
-			return fmt.Errorf("parameter %s of StorageClass %s is not supported", name, o.StorageClass.Name)
+	if _, given := o.StorageClass.Parameters["pathPattern"]; given { // of local-path-provisioner
+		return fmt.Errorf("parameter pathPattern of StorageClass %s is not supported", o.StorageClass.Name)
+	}
+	if _, given := o.StorageClass.Parameters[volumedir.NodePathParameter]; given {
+		if err := nodepaths.Check(nodePathOf(o.StorageClass)); err != nil {
+			return fmt.Errorf("parameter %s of StorageClass %s: %w", volumedir.NodePathParameter, o.StorageClass.Name, err)
 		}
 	}
 	_, err := sourceOf(o, "")
@@ -79,7 +90,9 @@ func ShapeFor(claim *corev1.PersistentVolumeClaim, class *storagev1.StorageClass
 		return volumedir.Shape{}, err
 	}
 	pv.Spec.StorageClassName = class.Name
-	return volumedir.ShapeOf(pv), check(o)
+	shape := volumedir.ShapeOf(pv)
+	shape.NodePath = nodePathOf(class)
+	return shape, check(o)
 }
 
 func sourceOf(o controller.ProvisionOptions, path string) (corev1.PersistentVolumeSource, error) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/containerd/log"
 
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -23,10 +24,10 @@ import (
 const volumeMode fs.FileMode = 0o777
 
 // Volumes manages the directories of volumes on a node.
-type Volumes struct{ dir string }
+type Volumes struct{ storage volumedir.Storage }
 
 // NewVolumes returns the Volumes of a storage directory. It need not exist.
-func NewVolumes(dir string) Volumes { return Volumes{dir: dir} }
+func NewVolumes(dir string) Volumes { return Volumes{volumedir.At(dir)} }
 
 // Create creates the directory of a volume if needed, and returns its path.
 func (v Volumes) Create(name string) (string, error) {
@@ -34,10 +35,10 @@ func (v Volumes) Create(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := volumedir.At(v.dir).Make(); err != nil {
+	if err := v.storage.Make(); err != nil {
 		return "", err
 	}
-	storage, err := os.OpenRoot(v.dir)
+	storage, err := os.OpenRoot(v.storage.Dir())
 	if err != nil {
 		return "", fmt.Errorf("open storage directory: %w", err)
 	}
@@ -51,20 +52,20 @@ func (v Volumes) Create(name string) (string, error) {
 	if err := storage.Chmod(name, volumeMode); err != nil { // Mkdir applies the umask
 		return "", fmt.Errorf("set mode of volume %s: %w", path, err)
 	}
-	if err := errors.Join(atomicfile.SyncDir(path), atomicfile.SyncDir(v.dir)); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(path), atomicfile.SyncDir(v.storage.Dir())); err != nil {
 		return "", err
 	}
-	return path, volumedir.At(v.dir).Mark(name)
+	return path, v.storage.Mark(name)
 }
 
 // prepareSubvolume creates a new volume as a subvolume, if the node can. Otherwise the leader converts it
 // later, or says why it has no standby copy.
 func (v Volumes) prepareSubvolume(ctx context.Context, name string) error {
 	path, err := v.path(name)
-	if err != nil || atomicfile.Exists(path) || btrfs.Check(v.dir) != nil {
+	if err != nil || atomicfile.Exists(path) || btrfs.Check(v.storage.Dir()) != nil {
 		return err
 	}
-	if err := volumedir.At(v.dir).Make(); err != nil {
+	if err := v.storage.Make(); err != nil {
 		return err
 	}
 	return btrfs.Create(ctx, path)
@@ -74,18 +75,19 @@ func (v Volumes) prepareSubvolume(ctx context.Context, name string) error {
 // or if a container uses it. A former storage directory stays as it is: the copy goes to the trash once it
 // has all its data.
 func (v Volumes) Remove(ctx context.Context, name, path string, origin volumedir.Origin) error {
+	v.storage = v.storage.In(volumedir.NodePathOf(path))
 	own, err := v.path(name)
 	if err != nil {
 		return err
 	}
 	isFormer := filepath.IsAbs(path) && filepath.Base(path) == name && atomicfile.Exists(path)
 	if path != own && !isFormer {
-		return fmt.Errorf("remove volume %s: not in the storage directory %s of this node", path, v.dir)
+		return fmt.Errorf("remove volume %s: not in the storage directory %s of this node", path, v.storage.Dir())
 	}
-	if err := volumedir.At(v.dir).CheckFollowed(ctx, path); err != nil {
+	if err := v.storage.CheckFollowed(ctx, path); err != nil {
 		return fmt.Errorf("remove volume %s: %w", name, err)
 	}
-	return volumedir.At(v.dir).Discard(ctx, name, origin)
+	return v.storage.Discard(ctx, name, origin)
 }
 
 // path returns the path of a volume, or an error for an invalid name.
@@ -93,7 +95,7 @@ func (v Volumes) path(name string) (string, error) {
 	if !volumedir.ValidName(name) {
 		return "", fmt.Errorf("invalid volume name %q", name)
 	}
-	return filepath.Join(v.dir, name), nil
+	return filepath.Join(v.storage.Dir(), name), nil
 }
 
 // Paths for creating volumes with PUT, removing them with DELETE, and listing them with GET.
@@ -106,6 +108,8 @@ const (
 	pathQuery = "path"
 	// originQuery is the parameter for its volumedir.Origin, as JSON.
 	originQuery = "origin"
+	// nodePathQuery is the directory of the StorageClass, if it names one.
+	nodePathQuery = "nodePath"
 	// othersQuery is true if the cluster has other volumes on the node.
 	othersQuery = "others"
 	// subvolumeQuery is true if the claim asks for a standby copy.
@@ -117,10 +121,10 @@ const (
 func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, NodePath)
 	if r.Method == http.MethodGet {
-		v.serveInventory(w)
+		v.serveInventory(r.Context(), w)
 		return
 	}
-	done, err := volumedir.At(v.dir).Use()
+	done, err := v.storage.Use()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
@@ -129,9 +133,9 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var path string
 	switch r.Method {
 	case http.MethodPut:
-		err = volumedir.At(v.dir).CheckDevice()
+		v, err = v.in(r.URL.Query().Get(nodePathQuery))
 		if err == nil && r.URL.Query().Get(othersQuery) == "true" {
-			err = volumedir.At(v.dir).CheckDisk()
+			err = v.storage.CheckDisk()
 		}
 		if err == nil && r.URL.Query().Get(subvolumeQuery) == "true" {
 			err = v.prepareSubvolume(r.Context(), name)
@@ -160,8 +164,23 @@ func (v Volumes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, path) // the client may have disconnected
 }
 
-func (v Volumes) serveInventory(w http.ResponseWriter) {
-	found, err := volumedir.At(v.dir).Inventory()
+// in returns the Volumes of a node path, or of the default directory, if new ones can be created there.
+func (v Volumes) in(nodePath string) (Volumes, error) {
+	if nodePath == "" {
+		return v, v.storage.CheckDevice()
+	}
+	if err := nodepaths.Check(nodePath); err != nil {
+		return v, err
+	}
+	v.storage = v.storage.In(nodePath)
+	if err := v.storage.CheckMounted(); err != nil {
+		return v, fmt.Errorf("%w; if only some nodes have that directory, name them in allowedTopologies of the StorageClass", err)
+	}
+	return v, nil
+}
+
+func (v Volumes) serveInventory(ctx context.Context, w http.ResponseWriter) {
+	found, err := v.storage.InventoryOfNode(ctx)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return

@@ -56,7 +56,7 @@ func (v Volumes) removeForGood(ctx context.Context, name, path string) error {
 	if err := v.Remove(ctx, name, path, volumedir.Origin{}); err != nil {
 		return err
 	}
-	trash := volumedir.At(v.dir).Trash()
+	trash := volumedir.At(v.storage.Dir()).Trash()
 	entries, err := trash.List()
 	for _, e := range entries {
 		err = errors.Join(err, trash.Purge(ctx, e.ID))

@@ -135,7 +135,7 @@ func (c Keeper) judgeBackups(ctx context.Context, f volumes.Found) (Judged, erro
 	}
 	for _, record := range f.Facts.Repositories {
 		op := f.Operations[operation.TransferName(record.Claim)]
-		justMoved := op.Transfer != nil && f.Facts.Now.Sub(op.Finished) < time.Minute && op.Transfer.Source != op.Transfer.Target
+		justMoved := op.Transfer != nil && f.Facts.Now.Sub(op.Finished) < time.Minute && !op.Transfer.InPlace()
 		r.Transferring[record.Claim] = op.Active() || justMoved
 	}
 	return Judged{f}, nil

@@ -77,6 +77,10 @@ func (v View) checkVolume() error {
 	if v.Node == "" {
 		return hint.New("it is ephemeral, or not of the class local-path", "use a persistent local-path claim, or remove the annotation "+Annotation)
 	}
+	if v.NodePath != "" {
+		return hint.New("its volume is in "+v.NodePath+", and only the default directory has standby copies",
+			"kelp volume move "+v.Claim+" --dir default, or remove the annotation "+Annotation)
+	}
 	node := v.Machines[v.Node]
 	if err := node.check(); err != nil {
 		return err

@@ -53,6 +53,8 @@ type View struct {
 	// Node and Directory are those of its volume. They are empty if it has no local one.
 	Node      string
 	Directory string
+	// NodePath has the volume, unless that is in the default directory.
+	NodePath string
 	// Bytes is the size of the volume, or 0 if it is not known.
 	Bytes int64
 	// Busy is set during a restore, move or other transfer of the claim.
@@ -95,7 +97,9 @@ func (v View) misfit(server string) Misfit {
 }
 
 // holds reports whether the claim's volume is that of a pair.
-func (v View) holds(p Pair) bool { return v.Node == p.Primary && v.Directory == p.Directory }
+func (v View) holds(p Pair) bool {
+	return v.Node == p.Primary && v.Directory == p.Directory && v.NodePath == ""
+}
 
 func (v View) sourceOf(p Pair) (Source, bool) {
 	found, exists := v.Machines[p.Primary].Sources[p.ID]

@@ -1,13 +1,17 @@
 package volumedir
 
 import (
+	"context"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/btrfs"
 )
 
@@ -38,6 +42,42 @@ type Inventory struct {
 	Mounted bool `json:"mounted,omitempty"`
 	// DiskAway is set while the separate disk that has had the volumes and the trash is not mounted.
 	DiskAway bool `json:"diskAway,omitempty"`
+	// Others describes the directories of node paths. Volumes and DiskAway include theirs.
+	Others []Inventory `json:"others,omitempty"`
+}
+
+// InventoryOfNode returns the volumes in all directories. A node path that cannot be read counts as away, so that it
+// hides no other volume.
+func (s Storage) InventoryOfNode(ctx context.Context) (Inventory, error) {
+	all, err := s.In("").Inventory()
+	for _, other := range s.Others() {
+		found := Inventory{Dir: other.dir, DiskAway: true}
+		if disk.Responds(ctx, other.dir) == nil {
+			listed, err := other.Inventory()
+			if err == nil {
+				found = listed
+				found.DiskAway = other.checkNodePath() != nil
+			}
+		}
+		all.Volumes = append(all.Volumes, found.Volumes...)
+		all.DiskAway = all.DiskAway || found.DiskAway
+		found.Volumes = nil
+		all.Others = append(all.Others, found)
+	}
+	return all, err
+}
+
+// In returns the part of the inventory of a node that is about a node path, or about the default directory for "".
+func (all Inventory) In(nodePath string) Inventory {
+	part := all
+	if nodePath != "" {
+		part = Inventory{Dir: nodepaths.Storage(nodePath)}
+		if i := slices.IndexFunc(all.Others, func(other Inventory) bool { return other.Dir == part.Dir }); i >= 0 {
+			part = all.Others[i]
+		}
+	}
+	part.Volumes = slices.DeleteFunc(slices.Clone(all.Volumes), func(v Volume) bool { return NodePathOf(v.Path) != nodePath })
+	return part
 }
 
 // Inventory returns the directory and its volumes.

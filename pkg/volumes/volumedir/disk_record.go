@@ -73,6 +73,9 @@ func (s Storage) CheckDevice() error {
 // CheckMounted returns an error while the node waits for the disk of its record. Data in the bare mount point would
 // fill another disk, and the next mount would hide it.
 func (s Storage) CheckMounted() error {
+	if s.nodePath != "" {
+		return s.checkNodePath()
+	}
 	r := s.DiskRecord()
 	if !r.IsUnmounted() {
 		return nil

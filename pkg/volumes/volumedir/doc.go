@@ -12,6 +12,9 @@
 //	storage/.standby/send/ID/          the snapshot of a volume that its standby has, too
 //	storage/.standby/receive/ID/       the standby copy of another node's volume
 //
+// A directory that a StorageClass names has the same layout in its subdirectory kelp-storage. Its records, holds and
+// pins are in agent/volumes/dirs.
+//
 // The marker is on the disk of the data, and the record is not. So a record without a marker means
 // that the disk is missing or another one. Volumes of earlier versions and copied ones have neither,
 // and get both when a pod mounts them. Only the existence of these files counts.

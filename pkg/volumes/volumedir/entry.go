@@ -76,6 +76,7 @@ type Shape struct {
 	OfVolume Metadata `json:"ofVolume,omitzero"`
 
 	Node        string                               `json:"node"`
+	NodePath    string                               `json:"nodePath,omitempty"` // "" for the default directory
 	Class       string                               `json:"class"`
 	Bytes       int64                                `json:"bytes"` // requested
 	AccessModes []corev1.PersistentVolumeAccessMode  `json:"accessModes"`
@@ -85,8 +86,12 @@ type Shape struct {
 
 // ShapeOf returns the shape of a PersistentVolume.
 func ShapeOf(pv *corev1.PersistentVolume) Shape {
+	nodePath := NodePathOf(PathOf(pv))
+	if IsStatic(pv) {
+		nodePath = ""
+	}
 	return Shape{
-		Node: NodeOf(pv), Class: pv.Spec.StorageClassName, Bytes: pv.Spec.Capacity.Storage().Value(),
+		Node: NodeOf(pv), NodePath: nodePath, Class: pv.Spec.StorageClassName, Bytes: pv.Spec.Capacity.Storage().Value(),
 		AccessModes: pv.Spec.AccessModes, Policy: pv.Spec.PersistentVolumeReclaimPolicy, HostPath: pv.Spec.HostPath != nil,
 		OfVolume: MetadataOf(pv.ObjectMeta),
 	}

@@ -117,5 +117,5 @@ func (s Storage) checkSetup(path string) error {
 	return nil
 }
 
-// Use is that of the Storage that has the trash.
-func (t Trash) Use() (done func(), _ error) { return At(filepath.Dir(t.dir)).Use() }
+// Use is that of the node's default Storage.
+func (t Trash) Use() (done func(), _ error) { return At(t.home).Use() }

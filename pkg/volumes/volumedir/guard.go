@@ -29,7 +29,7 @@ func (g Guard) Check(ctx context.Context, path string, pv *corev1.PersistentVolu
 	if err := storage.checkSetup(path); err != nil {
 		return true, err
 	}
-	if ours, err = storage.CheckMount(ctx, path); ours || pv == nil {
+	if ours, err = storage.Of(path).CheckMount(ctx, path); ours || pv == nil {
 		return ours, err
 	}
 	if !IsStatic(pv) {

@@ -1,6 +1,7 @@
 package volumedir
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -20,18 +21,20 @@ type Mounts struct {
 	others [][]*mountinfo.Info
 }
 
-// ReadMounts reads the mounts of all processes, for the volumes in the storage directory and for static ones.
+// ReadMounts reads the mounts of all processes, for the volumes in all directories and for static ones.
 func (s Storage) ReadMounts(static ...string) (Mounts, error) { return s.readMounts("/proc", static) }
 
 func (s Storage) readMounts(proc string, static []string) (Mounts, error) {
-	names, err := s.names()
-	if err != nil {
-		return Mounts{}, err
-	}
 	dirs := map[string]string{}
-	for _, name := range names {
-		if ValidName(name) {
-			dirs[name] = filepath.Join(s.dir, name)
+	for _, each := range append(s.AtHand(context.Background()), s) { // during a move, the volume in s counts
+		names, err := each.names()
+		if err != nil {
+			return Mounts{}, err
+		}
+		for _, name := range names {
+			if ValidName(name) && exists(filepath.Join(each.dir, name)) {
+				dirs[name] = filepath.Join(each.dir, name)
+			}
 		}
 	}
 	for _, path := range static {
@@ -41,6 +44,7 @@ func (s Storage) readMounts(proc string, static []string) (Mounts, error) {
 		return Mounts{}, nil
 	}
 	m := Mounts{sources: map[string]source{}}
+	var err error
 	m.host, err = readMounts(filepath.Join(proc, "self"))
 	if err != nil {
 		return Mounts{}, fmt.Errorf("read mounts: %w", err)

@@ -6,14 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
 
 // pinFile has the ID of the operation that has pinned a volume.
 func (s Storage) pinFile(name string) string {
-	return strings.TrimSuffix(Marker(filepath.Join(s.dir, name)), markerSuffix) + ".pin"
+	return filepath.Join(s.holds(), VolumeOf(name)+".pin")
 }
 
 // Pin holds a volume whose new data is of use only together with that of other volumes. Unlike Hold, it

@@ -21,7 +21,13 @@ const storageMode fs.FileMode = 0o700
 // disk that is mounted later brings its own mode.
 func (s Storage) KeepPrivate(ctx context.Context) {
 	loop := poll.Loop{Every: time.Minute, Warning: "failed to hide volumes from other users"}
-	_ = loop.Run(ctx, func(context.Context) error { return s.makePrivate() }) // ends with ctx
+	_ = loop.Run(ctx, func(context.Context) error {
+		err := s.makePrivate()
+		for _, other := range s.AtHand(ctx)[1:] {
+			err = errors.Join(err, setStorageMode(other.dir))
+		}
+		return err
+	}) // ends with ctx
 }
 
 // makePrivate sets the mode of the storage directory, and of the former ones that kelp volume setup has kept

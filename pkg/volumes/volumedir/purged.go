@@ -11,7 +11,7 @@ import (
 )
 
 // purgedDir has an empty file for each volume whose data a full disk has deleted. Such a file needs no block.
-func (t Trash) purgedDir() string { return filepath.Join(At(filepath.Dir(t.dir)).records, "purged") }
+func (t Trash) purgedDir() string { return filepath.Join(At(t.home).records, "purged") }
 
 // NoteEarlyPurge records that a full disk has deleted the data of an entry.
 func (t Trash) NoteEarlyPurge(e Entry, at time.Time) error {

@@ -27,12 +27,16 @@ var validName = regexp.MustCompile(`^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{1
 // ValidName reports whether the provisioner could have given a directory this name.
 func ValidName(name string) bool { return len(name) <= MaxName && validName.MatchString(name) }
 
-// Storage is the directory with the volumes of a node.
-type Storage struct{ dir, records string }
+// Storage is a directory with volumes of a node.
+type Storage struct {
+	dir, records string
+	// home is the directory of the node's default Storage, and nodePath is "" for that one.
+	home, nodePath string
+}
 
-// At returns the Storage of a directory in the data directory. It need not exist.
+// At returns the default Storage, which is a directory in the data directory. It need not exist.
 func At(dir string) Storage {
-	return Storage{dir: dir, records: filepath.Join(filepath.Dir(dir), "agent", "volumes")}
+	return Storage{dir: dir, records: filepath.Join(filepath.Dir(dir), "agent", "volumes"), home: dir}
 }
 
 // Marker returns the path of the marker for the directory of a volume.
@@ -69,6 +73,9 @@ func (s Storage) CheckMount(ctx context.Context, path string) (ours bool, err er
 
 // Mark writes the marker and the record of a volume, unless they exist.
 func (s Storage) Mark(name string) error {
+	if err := s.register(); err != nil {
+		return err
+	}
 	// In this order, because a record without a marker stops the volume.
 	for _, file := range []string{Marker(filepath.Join(s.dir, name)), filepath.Join(s.records, name)} {
 		if atomicfile.Exists(file) {
@@ -99,6 +106,9 @@ func touch(path string) error {
 
 // Make creates the storage directory if needed.
 func (s Storage) Make() error {
+	if err := s.register(); err != nil {
+		return err
+	}
 	if err := atomicfile.MkdirAll(s.dir, storageMode); err != nil {
 		return fmt.Errorf("create storage directory: %w", err)
 	}

@@ -28,10 +28,10 @@ const (
 
 // Trash has the data of a node's volumes that were deleted, replaced or moved. An entry appears and
 // disappears with one rename, so its users need no lock.
-type Trash struct{ dir string }
+type Trash struct{ dir, home string }
 
 // Trash returns the trash, which is on the disk of the volumes. It need not exist.
-func (s Storage) Trash() Trash { return Trash{filepath.Join(s.dir, trashDir)} }
+func (s Storage) Trash() Trash { return Trash{filepath.Join(s.dir, trashDir), s.home} }
 
 // Dir returns the directory of the trash.
 func (t Trash) Dir() string { return t.dir }

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 )
@@ -94,14 +93,23 @@ func (v Volume) Err() error {
 	return fmt.Errorf("%s: mount its disk; or run kelp volume restore CLAIM --prefer newest; kelp doctor shows other ways out", v.Problem())
 }
 
+// holds returns the directory of holds and pins. Those of a node path are with its records, because a restore into
+// another directory must also hold a volume whose disk is away.
+func (s Storage) holds() string {
+	if s.nodePath != "" {
+		return s.records
+	}
+	return s.dir
+}
+
 func (s Storage) holdFile(name string) string {
-	return strings.TrimSuffix(Marker(filepath.Join(s.dir, name)), markerSuffix) + ".hold"
+	return filepath.Join(s.holds(), VolumeOf(name)+".hold")
 }
 
 // Hold keeps pods from mounting a volume until Release, also after a reboot.
 func (s Storage) Hold(name string) error {
-	if err := s.Make(); err != nil {
-		return err
+	if err := atomicfile.MkdirAll(s.holds(), storageMode); err != nil {
+		return fmt.Errorf("hold volume: %w", err)
 	}
 	if err := touch(s.holdFile(name)); err != nil {
 		return fmt.Errorf("hold volume: %w", err)
@@ -127,5 +135,5 @@ func (s Storage) removeHold(file string) error {
 	case err != nil:
 		return fmt.Errorf("release volume: %w", err)
 	}
-	return atomicfile.SyncDir(s.dir)
+	return atomicfile.SyncDir(s.holds())
 }

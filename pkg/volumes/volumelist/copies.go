@@ -2,6 +2,7 @@ package volumelist
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -89,6 +90,11 @@ func (c Lister) Credentials(ctx context.Context, claim, snapshot string) (Copy, 
 	backups, err := c.backupsOf(ctx, claim)
 	if err != nil {
 		return Copy{}, "", err
+	}
+	if v, unbound := c.VolumeOf(ctx, claim); unbound == nil && snapshot == "" {
+		if meant, _ := copies.Meant(backups, v.Identity(), time.Time{}); meant.Origin != "" { // only a time can cause an error
+			backups = slices.DeleteFunc(backups, func(b copies.Copy) bool { return !b.IsOf(meant) })
+		}
 	}
 	backups, err = copies.InSnapshot(backups, snapshot)
 	if err != nil {

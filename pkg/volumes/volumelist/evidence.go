@@ -42,7 +42,7 @@ func EvidenceOf(backups []repository.Stored, op operation.Operation, now time.Ti
 		return e
 	}
 	switch t := op.Transfer; {
-	case t.Kept && t.Source == t.Target:
+	case t.Kept && t.InPlace():
 		return e
 	case t.Kept:
 		e.Recovered = []string{"was recovered from the directory that node " + t.Target + " still had"}

@@ -24,7 +24,8 @@ type Status struct {
 	Claim     string `json:"claim"` // namespace/name
 	Volume    string `json:"volume"`
 	Node      string `json:"node"`
-	Requested int64  `json:"requested"` // bytes
+	NodePath  string `json:"nodePath,omitempty"` // unless it is in the default directory
+	Requested int64  `json:"requested"`          // bytes
 	// Used is the space on the disk, in bytes: now if it was measured, else at the last backup, else -1.
 	Used     int64           `json:"used"`
 	Excluded bool            `json:"excluded,omitempty"`
@@ -166,6 +167,7 @@ type history struct {
 
 func (h history) statusOf(v volumes.Volume) Status {
 	s := Status{Claim: v.Name(), Volume: v.PV.Name, Node: v.Node(), Requested: v.Shape().Bytes, Used: -1, Excluded: !v.Wanted(), directory: v.Directory()}
+	s.NodePath = v.Shape().NodePath
 	if b, found := h.newest[v.PV.Name]; found {
 		s.Last, s.Used = &b.Backup, b.Used
 	}

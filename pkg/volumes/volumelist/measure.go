@@ -50,7 +50,7 @@ func (s *Status) measured(r job.Report, err error) {
 	}
 	switch used, found := r.Used[s.directory]; {
 	case found:
-		s.Used, s.Unwritable = used, r.Unwritable && !volumedir.IsStaticName(s.directory)
+		s.Used, s.Unwritable = used, r.Unwritable && !volumedir.IsStaticName(s.directory) && s.NodePath == ""
 	case s.Operation != "":
 	case err != nil:
 		s.Unmeasured = true

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,14 +26,32 @@ func Check(e observe.Evidence) []issue.Issue {
 	var list []issue.Issue
 	for _, s := range e.Storage {
 		volumes := volumesOn(e, s.Node)
-		list = append(list, CheckVolumeDisk(e, s)...)
-		switch {
-		case s.Err != "" && len(volumes) > 0:
+		if s.Err == "" {
+			list = append(list, checkDirectories(e, s, volumes)...)
+		} else if len(volumes) > 0 {
 			list = append(list, issue.NewUnknown(issue.SubjectVolumes, fmt.Sprintf("the volumes on node %s were not checked: %s", s.Node, s.Err)))
-		case s.Err != "":
-		case e.Server:
-			list = append(list, missingVolumes(e, s, volumes)...)
-		default:
+		}
+	}
+	return list
+}
+
+// checkDirectories checks each directory of a node by itself, because each can be another disk.
+func checkDirectories(e observe.Evidence, node observe.Storage, pvs []*corev1.PersistentVolume) (list []issue.Issue) {
+	byNodePath := map[string][]*corev1.PersistentVolume{}
+	for _, v := range node.Volumes {
+		byNodePath[volumedir.NodePathOf(v.Path)] = nil
+	}
+	for _, pv := range pvs {
+		nodePath := volumedir.NodePathOf(volumedir.PathOf(pv))
+		byNodePath[nodePath] = append(byNodePath[nodePath], pv)
+	}
+	for _, nodePath := range slices.Sorted(maps.Keys(byNodePath)) {
+		s := node
+		s.Inventory = node.In(nodePath)
+		list = append(list, CheckVolumeDisk(e, s)...)
+		if e.Server {
+			list = append(list, missingVolumes(e, s, byNodePath[nodePath])...)
+		} else {
 			list = append(list, missingOnAgent(e, s)...)
 		}
 	}
@@ -159,6 +178,9 @@ func missingVolume(e observe.Evidence, disk observe.Storage, claim string, v vol
 	}
 	accept := suggest.Command("touch", volumedir.Marker(v.Path))
 	restore := suggest.Command("kelp", "volume", "restore", claim, "--prefer", "newest")
+	if volumedir.NodePathOf(v.Path) != "" && !disk.Mounted {
+		restore += " --dir " + volumedir.DefaultDir
+	}
 	next := []string{"if its disk is not mounted, mount it: " + suggest.On(node, suggest.Command("findmnt", "--target", filepath.Dir(v.Path)))}
 	cause := v.Problem()
 	otherwise := "or "

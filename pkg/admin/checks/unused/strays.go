@@ -37,12 +37,16 @@ func unusedDirectories(e observe.Evidence, s observe.Storage) []issue.Issue {
 			continue
 		}
 		i := slices.IndexFunc(e.Cluster.Volumes, func(pv corev1.PersistentVolume) bool { return pv.Name == volumedir.VolumeOf(name) })
-		if i >= 0 && volumedir.NodeOf(&e.Cluster.Volumes[i]) == s.Node {
+		if i >= 0 && isAt(&e.Cluster.Volumes[i], s.Node, volumedir.NodePathOf(v.Path)) {
 			continue // missingVolumes reports that it has another path
 		}
 		list = append(list, strayDirectory(e, s.Node, v.Path, i >= 0))
 	}
 	return list
+}
+
+func isAt(pv *corev1.PersistentVolume, node, nodePath string) bool {
+	return volumedir.NodeOf(pv) == node && volumedir.NodePathOf(volumedir.PathOf(pv)) == nodePath
 }
 
 // strayDirectory offers to delete a directory only if no object can mean it.
@@ -53,7 +57,7 @@ func strayDirectory(e observe.Evidence, node, dir string, hasVolumeElsewhere boo
 		"to compare it with the other copies of its claim, list them with kelp volume list "+claim)
 	switch {
 	case hasVolumeElsewhere:
-		f.Cause = "its PersistentVolume is on another node, and this directory may contain writes that are missing from the volume"
+		f.Cause = "its PersistentVolume is on another node or disk, and this directory may contain writes that are missing from the volume"
 		f.Next = append(f.Next, "copy what you need, then move the directory out of "+filepath.Dir(dir))
 	case e.Cluster.Errs["persistentvolumeclaims"] != "", e.Cluster.Errs["pods"] != "", isAwaited(e, dir), isHostPath(e, node, dir):
 		f.Cause = "a claim or a pod may still need it"

@@ -35,6 +35,8 @@ func (g *graph) wayBackOfData(c change) string {
 	switch {
 	case !isLast:
 		return "go back: choose an earlier copy of the data from: " + suggest.Command("kelp", "volume", "list", d.Claim)
+	case d.FromDir != "":
+		return "go back: " + suggest.Command("kelp", "volume", "move", d.Claim, d.From, "--dir", d.FromDir)
 	case d.From != "":
 		return "go back: " + suggest.Command("kelp", "volume", "move", d.Claim, d.From)
 	case d.Replaced:

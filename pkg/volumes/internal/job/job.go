@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -51,7 +52,7 @@ const (
 	ListTrash Kind = "list-trash"
 	Undelete  Kind = "undelete" // stages the entry with the first of IDs
 	Purge     Kind = "purge"    // deletes the entries with IDs
-	Date      Kind = "date"     // returns the size and the last change of the directories with the names in IDs
+	Date      Kind = "date"     // returns the size and the last change of the directories whose TreeID is in IDs
 	// KeepForgotten makes the entries with IDs stay with a warning.
 	KeepForgotten Kind = "keep-forgotten"
 	// KeepUndated does so for another cause. Only a stored cleanup of format 6 asks for it.
@@ -152,14 +153,24 @@ type Job struct {
 
 // Target is a volume, a repository, or both.
 type Target struct {
-	Directory  string              `json:"directory,omitempty"` // the name of the volume's directory, or the path of a static one
-	Path       string              `json:"path,omitempty"`      // where the PersistentVolume expects it
+	Directory string `json:"directory,omitempty"` // the name of the volume's directory, or the path of a static one
+	Path      string `json:"path,omitempty"`      // where the PersistentVolume expects it
+	// NodePath has the volume, unless Path is set. It is "" for the default directory.
+	NodePath   string              `json:"nodePath,omitempty"`
 	Repository string              `json:"repository,omitempty"`
 	Location   repository.Location `json:"location,omitzero"`
 	Grant      string              `json:"grant,omitempty"`
 	Create     bool                `json:"create,omitempty"` // the repository does not exist yet
 	// History makes a backup record its stamp.
 	History *History `json:"history,omitempty"`
+}
+
+// In returns the node path that has the volume, or "".
+func (t Target) In() string {
+	if volumedir.IsStaticName(t.Directory) {
+		return ""
+	}
+	return cmp.Or(volumedir.NodePathOf(t.Path), t.NodePath)
 }
 
 // History is what the leader knows about the earlier backups of a volume.
@@ -263,7 +274,7 @@ type DigestRequest struct {
 // Uses reports whether the job uses the directory or the repository of a target.
 func (j Job) Uses(t Target) bool {
 	return slices.ContainsFunc(j.Targets, func(own Target) bool {
-		sameDirectory := t.Directory != "" && own.Directory == t.Directory
+		sameDirectory := t.Directory != "" && own.Directory == t.Directory && own.In() == t.In()
 		sameRepository := t.Repository != "" && own.Repository == t.Repository
 		return sameDirectory || sameRepository
 	})

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"path/filepath"
 	"time"
 
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
@@ -9,8 +10,10 @@ import (
 // Deleted is data in the trash of a node.
 type Deleted struct {
 	volumedir.Entry
-	Node  string `json:"node"`
-	Bytes int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
+	Node string `json:"node"`
+	// NodePath has the trash, or is "" for the default directory.
+	NodePath string `json:"nodePath,omitempty"`
+	Bytes    int64  `json:"bytes"` // on the disk, or -1 if the node has not measured it in time
 	// Expires is the earliest time at which the node deletes it, unless space is short. A server derives it from Fate.
 	Expires time.Time      `json:"expires,omitzero"`
 	Fate    volumedir.Fate `json:"fate,omitzero"`
@@ -62,4 +65,12 @@ type Disk struct {
 // Room is the space that a new standby copy needs.
 type Room struct {
 	Bytes int64 `json:"bytes,omitempty"`
+}
+
+// TreeID names the directory of a volume in a date job: by its path in a node path, and otherwise by its name.
+func TreeID(path string) string {
+	if volumedir.NodePathOf(path) != "" {
+		return path
+	}
+	return filepath.Base(path)
 }

@@ -25,20 +25,24 @@ type Cleanup struct {
 	Submitted time.Time `json:"submitted"`
 	Transfer  Transfer  `json:"transfer"`
 
-	Node string `json:"node"`
+	Node     string `json:"node"`
+	NodePath string `json:"nodePath,omitempty"`
 	// Jobs are those that are left, in their order.
 	Jobs []job.Kind `json:"jobs,omitempty"`
 	// Pods have no controller. They are created after the jobs, or by the next transfer of the claim.
 	Pods []corev1.Pod `json:"pods,omitempty"`
 }
 
-// CleanupOn returns an empty cleanup of the operation's transfer on a node.
-func (o Operation) CleanupOn(node string) Cleanup {
+// CleanupOn returns an empty cleanup of the operation's transfer on a site.
+func (o Operation) CleanupOn(s Site) Cleanup {
 	t := *o.Transfer
 	t.Pods = nil
 	t.Saved = nil
-	return Cleanup{Operation: o.ID, Kind: o.Kind, Epoch: o.Epoch, Submitted: o.Submitted, Transfer: t, Node: node}
+	return Cleanup{Operation: o.ID, Kind: o.Kind, Epoch: o.Epoch, Submitted: o.Submitted, Transfer: t, Node: s.Node, NodePath: s.NodePath}
 }
+
+// Site returns where the jobs run.
+func (c Cleanup) Site() Site { return Site{c.Node, c.NodePath} }
 
 // Add appends the jobs that the cleanup does not have yet.
 func (c *Cleanup) Add(jobs ...job.Kind) {
@@ -83,6 +87,9 @@ func (s Store) AwaitsRelease(ctx context.Context, node, directory string) (bool,
 // has none afterwards is deleted.
 func (s Store) ChangeCleanup(ctx context.Context, c Cleanup, change func(*Cleanup)) error {
 	document := cleanupsDir + "/" + c.Operation + "." + c.Node
+	if c.Site() != c.Transfer.To() && c.Node == c.Transfer.Target {
+		document += ".source"
+	}
 	err := state.Update(ctx, s.Documents, document, func(now *Cleanup) error {
 		c.Jobs = now.Jobs
 		c.Pods = now.Pods

@@ -130,6 +130,9 @@ func (v *View) readReport() error {
 		if !volumedir.IsPathOf(found.Path, v.Directory) {
 			return job.Failf("node %s returned the invalid path %q", v.Target, found.Path)
 		}
+		if reported := (job.Target{Directory: v.Directory, Path: found.Path}); reported.In() != v.To().NodePath {
+			return job.Failf("the version of kelp on node %s has only the default directory: upgrade it", v.Target)
+		}
 		v.Path = found.Path
 	}
 	mustKeep := inspected && v.KeepsExisting(v.Now)
@@ -139,7 +142,7 @@ func (v *View) readReport() error {
 	swapRefused := v.Last == Swap && v.Report.Kept
 	switch {
 	case !mustKeep && !swapRefused:
-	case v.Report.LeftBehind != "" && v.Source == v.Target:
+	case v.Report.LeftBehind != "" && v.InPlace():
 		return job.Failf("%w: %s", errLeftBehind, job.Reason(v.Report.LeftBehind))
 	case found.State == volumedir.Replaced:
 		return job.Failf("%s: mount its disk, or %w", job.Reason(found.Problem()), errForeign)
@@ -178,7 +181,7 @@ var (
 // actionOfStep returns the action that completes the step, or 0 if this version lacks the step.
 func (v *View) actionOfStep() Action {
 	// After a restore of the cluster, the old copy may be the only one.
-	sourceIsObsolete := v.Source != v.Target && !v.Kept && !v.Restored
+	sourceIsObsolete := !v.InPlace() && !v.Kept && !v.Restored
 	switch {
 	case v.Step == StepStage && v.Entry != "":
 		return TakeFromTrash

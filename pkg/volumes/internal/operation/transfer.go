@@ -47,6 +47,8 @@ type Transfer struct {
 	Source     string `json:"source,omitempty"`
 	SourcePath string `json:"sourcePath,omitempty"`
 	Target     string `json:"target"`
+	// TargetDir is the node path on the target, or volumedir.DefaultDir, if that is not the one in Shape.
+	TargetDir string `json:"targetDir,omitempty"`
 	// Lost is set if the source has left the cluster, or is about to be removed.
 	Lost bool `json:"lost,omitempty"`
 
@@ -157,6 +159,7 @@ func (t *Transfer) Take(choice copies.Choice) {
 	t.Backup = c.Backup.Backup
 	if c.Kind != copies.Backup {
 		t.Target = c.Node
+		t.SetNodePath(c.NodePath())
 	}
 	if c.Kind == copies.Directory {
 		t.IfMissing = true

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/host/disks"
+	"github.com/kelp-project/kelp/pkg/host/nodepaths"
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/internal/wakeup"
@@ -167,7 +168,7 @@ func (g *Guard) survey(ctx context.Context) {
 func (g *Guard) locate(ctx context.Context, volume string) string {
 	p := g.node.Paths
 	return briefly(ctx, volume, "find disk of", func() string {
-		for _, dir := range []string{p.DataDir, p.KubeletRoot, p.LocalStorage} {
+		for _, dir := range append([]string{p.DataDir, p.KubeletRoot}, nodepaths.AllStorage(p.LocalStorage)...) {
 			if disk.SharesSpace(volume, dir) {
 				return dir
 			}
