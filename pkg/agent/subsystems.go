@@ -24,6 +24,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/node"
 	"github.com/kelp-project/kelp/pkg/node/networkpolicy/rejections"
 	"github.com/kelp-project/kelp/pkg/node/podfiles"
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 	"github.com/kelp-project/kelp/pkg/node/podsockets"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process"
@@ -91,6 +92,7 @@ func newSubsystems(opts options) (*subsystems, error) {
 	handler.Handle(volumenode.Path, s.volumes)
 	handler.HandleFunc(rejections.NodePath, rejections.Serve)
 	handler.Handle(podfiles.NodePath, podfiles.NewHandler(cfg))
+	handler.Handle(podlogs.NodePath, opts.node.KeptLogs())
 	handler.HandleFunc(servicelb.NodePath, servicelb.Listeners)
 	handler.Handle(podsockets.NodePath, &podsockets.Handler{Runtime: cfg.Paths().ContainerdSocket})
 	return s, nil

@@ -47,7 +47,7 @@ func App() *cli.App {
 			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), etcdCommand(), upgradeCommand()),
 			group("Application Commands", ingressCommand(), imageCommand(), addonCommand()),
 			group("Backup and Recovery Commands", snapshotCommand(), volumeCommand(), migrateCommand()),
-			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), historyCommand(), dashboardCommand(), logsCommand(), alertCommand(), checkCommand(), configCommand(), argsCommand()),
+			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), historyCommand(), dashboardCommand(), podLogsCommand(), logsCommand(), alertCommand(), checkCommand(), configCommand(), argsCommand()),
 			group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand()),
 			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), licensesCommand(), manifestCommand(), packagingCommand(), versionCommand()),
 			[]*cli.Command{helpCommand()},

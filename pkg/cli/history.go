@@ -87,20 +87,24 @@ func historyQuery(c *cli.Context, now time.Time) (period.Query, error) {
 	if c.IsSet("points") && !inRange {
 		return q, fmt.Errorf("--points must be from 2 to %d", period.MaxPoints)
 	}
-	if q.Until, err = timeFlag(c, "until", now, now); err != nil {
-		return q, err
+	q.Since, q.Until, err = periodFlags(c, now)
+	return q, err
+}
+
+// periodFlags returns the times of --since and --until, or zero. An end in the future is zero, too.
+func periodFlags(c *cli.Context, now time.Time) (since, until time.Time, err error) {
+	if until, err = timeFlag(c, "until", now, now); err != nil {
+		return since, until, err
 	}
-	if q.Until.After(now) {
-		q.Until = time.Time{}
+	if until.After(now) {
+		until = time.Time{}
 	}
-	end := cmp.Or(q.Until, now)
-	if q.Since, err = timeFlag(c, "since", now, end); err != nil {
-		return q, err
+	end := cmp.Or(until, now)
+	since, err = timeFlag(c, "since", now, end)
+	if err == nil && !since.Before(end) {
+		err = errors.New("--since must be in the past, and before --until")
 	}
-	if !q.Since.Before(end) {
-		return q, errors.New("--since must be in the past, and before --until")
-	}
-	return q, nil
+	return since, until, err
 }
 
 // timeFlag returns the time of a flag, or zero. An age counts from now, and a time without a date is the

@@ -25,6 +25,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/controlplane/secretsencryption"
 	"github.com/kelp-project/kelp/pkg/datastore/voters"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/bootguard"
 	"github.com/kelp-project/kelp/pkg/volumes"
@@ -48,6 +49,7 @@ var jsonOutputs = map[string]any{
 	"kelp ingress list":           []sites.Site{},
 	"kelp kubeconfig list":        []users.Certificate{},
 	"kelp node list":              []status.Node{},
+	"kelp pod-logs":               podlogs.Line{},
 	"kelp secrets-encrypt status": secretsencryption.Status{},
 	"kelp snapshot list":          []store.Entry{},
 	"kelp snapshot list --s3":     []store.Copy{},

@@ -11,7 +11,7 @@ import (
 
 func logsCommand() *cli.Command {
 	return &cli.Command{
-		Name: "logs", Usage: "Print kelp's own log; for that of an application, use kelp kubectl logs", ArgsUsage: "[COMPONENT]",
+		Name: "logs", Usage: "Print kelp's own log; for that of an application, use kelp pod-logs", ArgsUsage: "[COMPONENT]",
 		Description: `Prints the log of this machine, or of one component. Works when kelp is down. Run this as root.
 
 Examples:

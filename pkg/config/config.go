@@ -83,6 +83,9 @@ type Config struct {
 	// Record of the last 35 days, for kelp history and kelp dashboard.
 	History History `yaml:"history"`
 
+	// Logs of running and ended containers, for kelp pod-logs.
+	PodLogs PodLogs `yaml:"podLogs"`
+
 	// Notices of new releases, and unattended upgrades and reboots.
 	Updates Updates `yaml:"updates"`
 
@@ -238,6 +241,12 @@ type Alerts struct {
 type History struct {
 	// Record no history, and give no warning of a disk that will be full.
 	Disable bool `yaml:"disable" flag:"history-disable" scope:"cluster" change:"live"`
+}
+
+// PodLogs configures the logs that outlive their pods.
+type PodLogs struct {
+	// Keep no logs of ended containers, and delete those that were kept.
+	Disable bool `yaml:"disable" flag:"pod-logs-disable" scope:"cluster" change:"live"`
 }
 
 // Components selects which components run.

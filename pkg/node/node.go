@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"time"
@@ -153,4 +154,12 @@ func proxyInputs(cfg config.Config, host Host, hostError error) proxy.Inputs {
 		ConntrackTimeouts: host.ConntrackTimeouts,
 		HostError:         hostError,
 	}
+}
+
+// KeptLogs returns the handler of podlogs.NodePath. The node is nil on a server without a kubelet.
+func (n *Node) KeptLogs() http.Handler {
+	if n == nil {
+		return http.NotFoundHandler()
+	}
+	return n.Kubelet.KeptLogs
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 	"github.com/kelp-project/kelp/pkg/process"
 )
 
@@ -25,6 +26,7 @@ func Appliers(n *Node) []reload.Applier {
 	}
 	return append(list,
 		reload.Applier{Name: names.NodeLabels, Settings: []string{"node.labels", "node.taints"}, Apply: n.Labels.Apply},
+		reload.Applier{Name: "pod-logs", Settings: []string{podlogs.Setting}, Apply: n.Kubelet.KeptLogs.Apply},
 		reload.Applier{Name: "registries", Settings: []string{"containerd.registries"}, Apply: func(_ context.Context, cfg config.Config) error {
 			n.Containerd.SetRegistriesFile(cfg.Containerd.Registries)
 			return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/kelp-project/kelp/pkg/admin/logs"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/backup/drill"
 	"github.com/kelp-project/kelp/pkg/cluster/machines"
@@ -14,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/controlplane/secretsencryption"
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/internal/latest"
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 	"github.com/kelp-project/kelp/pkg/upgrade/cluster"
 )
 
@@ -44,6 +46,7 @@ func newAPIServer(s *subsystems, api *latest.Value[listener.API], endpoints []en
 	inputs := apiServerInputs(s.config, s.datastore.Endpoint())
 	inputs.Publish = api.Set
 	inputs.Denials = &s.denials
+	inputs.Streams = []string{logs.PodsPath, podlogs.ServerPath}
 	inputs.CheckNode = s.machines.Machines.Check
 	if s.drill != nil {
 		inputs.AdaptToDrill = drill.Adapt

@@ -17,6 +17,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/servicelb"
 	"github.com/kelp-project/kelp/pkg/admin/alerts"
 	"github.com/kelp-project/kelp/pkg/admin/history/recorder"
+	"github.com/kelp-project/kelp/pkg/admin/logs"
 	"github.com/kelp-project/kelp/pkg/admin/metrics"
 	"github.com/kelp-project/kelp/pkg/admin/remote"
 	"github.com/kelp-project/kelp/pkg/backup/save"
@@ -26,6 +27,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/disks"
 	"github.com/kelp-project/kelp/pkg/node/networkpolicy/rejections"
 	"github.com/kelp-project/kelp/pkg/node/podfiles"
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 	"github.com/kelp-project/kelp/pkg/node/podsockets"
 	"github.com/kelp-project/kelp/pkg/volumes/provision"
 )
@@ -74,6 +76,8 @@ func apiEndpoints(s *subsystems) []endpoint {
 		{failover.Path, onlyServers(newWitness(s)), get},
 		{podfiles.ServerPath, p.forServers(podfiles.ServerPath, podfiles.NodePath, podfiles.NewHandler(s.config)), get},
 		{servicelb.ServerPath, p.forServers(servicelb.ServerPath, servicelb.NodePath, http.HandlerFunc(servicelb.Listeners)), get},
+		{podlogs.ServerPath, p.forServers(podlogs.ServerPath, podlogs.NodePath, s.node.KeptLogs()), get},
+		{logs.PodsPath, &logs.PodsServer{Kubeconfig: s.kubeconfig}, get},
 		{denials.Path, onlyServers(&s.denials), get},
 		{rejections.ServerPath, p.forServers(rejections.ServerPath, rejections.NodePath, http.HandlerFunc(rejections.Serve)), get},
 		{podsockets.ServerPath, p.forServers(podsockets.ServerPath, podsockets.NodePath, sockets), []string{http.MethodPost}},
@@ -174,6 +178,9 @@ func (p *nodeProxy) forward(w http.ResponseWriter, r *http.Request, node, path s
 	defer response.Body.Close()
 	w.Header().Set("Content-Type", response.Header.Get("Content-Type"))
 	w.WriteHeader(response.StatusCode)
+	if response.ContentLength < 0 { // the client of a stream waits for its header only briefly
+		_ = http.NewResponseController(w).Flush() // the copy notices an error, too
+	}
 	_, _ = io.Copy(w, response.Body) // fails if one side has closed its connection
 }
 

@@ -18,8 +18,6 @@ const (
 )
 
 var (
-	// colors matches the escape sequences with which programs color their logs.
-	colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
 	// timesAndIDs matches what differs between lines that say the same, but not the status of a response.
 	timesAndIDs = regexp.MustCompile(`\d+([:./-]\d+)+|\d{4,}| \d+ \[`)
 	errorWords  = regexp.MustCompile(`(?i)\b(error|fatal|panic|critical|emerg|denied|refused|failed|cannot)\b|exception\b|" 5\d\d `)
@@ -57,7 +55,7 @@ func distinctLines(log string) (lines []string) {
 	var patterns []string
 	indented := 0
 	for raw := range strings.Lines(log) {
-		line := printable.Shorten(printable.Line(printable.Redact(colors.ReplaceAllString(raw, ""))), logLineBytes)
+		line := printable.Shorten(printable.Line(printable.Redact(printable.WithoutColors(raw))), logLineBytes)
 		if line == "" {
 			continue
 		}

@@ -3,6 +3,7 @@ package doctor
 import (
 	"bytes"
 	"context"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,7 +35,7 @@ func (r Report) AddLogs(ctx context.Context, cfg config.Config, user rest.Impers
 	if err != nil {
 		return err
 	}
-	r.addLogs(ctx, client.Kube)
+	r.addLogs(ctx, client)
 	if user.UserName == "" { // these requests pass no login of a site
 		r.addPages(ctx)
 	}
@@ -43,10 +44,10 @@ func (r Report) AddLogs(ctx context.Context, cfg config.Config, user rest.Impers
 
 // AddVisibleLogs adds the log lines that the user may read to a report about what the user sees.
 func (r Report) AddVisibleLogs(ctx context.Context, v observe.Visible) {
-	r.addLogs(ctx, v.Client.Kube)
+	r.addLogs(ctx, v.Client)
 }
 
-func (r Report) addLogs(ctx context.Context, client kubernetes.Interface) {
+func (r Report) addLogs(ctx context.Context, client objects.Client) {
 	ctx, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
 	var reading sync.WaitGroup
@@ -59,10 +60,14 @@ func (r Report) addLogs(ctx context.Context, client kubernetes.Interface) {
 		}
 		reading.Go(func() {
 			for _, from := range f.LogSources {
-				log, allowed := readLog(ctx, client, from)
+				if from.Kept.Name != "" {
+					f.Logs = append(f.Logs, readKeptLog(ctx, client.Config(), from.Kept)...)
+					continue
+				}
+				log, allowed := readLog(ctx, client.Kube, from)
 				if log.Err != "" { // the container may have started or ended since it was listed
 					from.Previous = !from.Previous
-					log, allowed = readLog(ctx, client, from)
+					log, allowed = readLog(ctx, client.Kube, from)
 				}
 				if allowed {
 					f.Logs = append(f.Logs, log)
@@ -91,7 +96,7 @@ func readLog(ctx context.Context, client kubernetes.Interface, from issue.LogSou
 }
 
 func printLog(t printable.Table, l issue.Log) {
-	name := "log of " + l.Pod + ", container " + l.Container
+	name := strings.TrimSuffix("log of "+l.Pod+", container "+l.Container, ", container ")
 	switch {
 	case l.Err != "":
 		t.Row("", "", name+": could not be read: "+l.Err)

@@ -12,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+
+	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 )
 
 // serveLogs returns a client of an API that answers each request for a log with a status and a text.
@@ -60,7 +62,7 @@ func TestDoctorShowsLogsToThoseWhoMayReadThem(t *testing.T) {
 			http.StatusForbidden:  "",
 		} {
 			r := Diagnose(e)
-			r.addLogs(t.Context(), serveLogs(t, status, log))
+			r.addLogs(t.Context(), objects.Client{Kube: serveLogs(t, status, log)})
 			text := printed(t, r)
 			if !strings.Contains(text, want) || strings.Contains(text, "log of") != (want != "") {
 				t.Errorf("%s, status %d: want %q in\n%s", name, status, want, text)

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 )
 
 const logsPerPod = 2
@@ -16,10 +18,18 @@ type Log struct {
 	Err       string   `json:"error,omitempty"` // why they could not be read
 }
 
-// LogSource is a run of a container.
+// LogSource is a run of a container, or a Job or CronJob whose pods are gone.
 type LogSource struct {
 	Namespace, Pod, Container string
 	Previous                  bool
+	// Kept selects the logs that nodes have kept. The other fields are then empty.
+	Kept podlogs.Query
+}
+
+// WithKeptLogs returns the finding with the last lines that nodes have kept of something.
+func (f Issue) WithKeptLogs(q podlogs.Query) Issue {
+	f.LogSources = append(slices.Clone(f.LogSources), LogSource{Kept: q})
+	return f
 }
 
 // WithLog returns the finding with the log of a container as its evidence: that of its last run if it has crashed.
@@ -49,5 +59,5 @@ func (f Issue) LogsKey() string {
 	if len(f.LogSources) == 0 {
 		return ""
 	}
-	return " " + f.LogSources[0].Namespace + "/" + f.LogSources[0].Pod
+	return " " + f.LogSources[0].Namespace + "/" + f.LogSources[0].Pod + f.LogSources[0].Kept.Name
 }

@@ -54,6 +54,8 @@ type Inputs struct {
 	// Handlers are kelp's own endpoints by path, which the API server authenticates and authorizes.
 	// They replace those of upstream. A path that ends with a slash includes all paths below it.
 	Handlers map[string]http.Handler
+	// Streams are the beginnings of the paths whose responses may take longer than a minute.
+	Streams []string
 	// CheckNode returns an error if a node must not write these claims into its Node object.
 	CheckNode func(ctx context.Context, node string, claims registry.Claims) error
 	// AdaptToDrill changes each Pod and PersistentVolume before it is stored. It is nil unless the
@@ -204,6 +206,7 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 		authorization := &cfg.Aggregator.GenericConfig.Authorization
 		authorization.Authorizer = a.in.Denials.Observe(authorization.Authorizer)
 	}
+	allowStreams(&cfg.Aggregator.GenericConfig.LongRunningFunc, a.in.Streams)
 	disableSlowHooks(cfg)
 	deferOpenAPI(cfg.KubeAPIs.ControlPlane.Generic)
 	definitions := cfg.ApiExtensions.GenericConfig

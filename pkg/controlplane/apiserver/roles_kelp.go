@@ -47,6 +47,10 @@ func kelpRoles() []rbacv1.ClusterRole {
 		// For users to bind to people. All commands that a server runs for a kubeconfig only read.
 		ObjectMeta: metav1.ObjectMeta{Name: "kelp:read-only"},
 		Rules:      []rbacv1.PolicyRule{{NonResourceURLs: []string{"/v1-kelp/commands/*"}, Verbs: []string{"post"}}},
+	}, {
+		// The endpoint itself checks that the user may read the logs of the namespace.
+		ObjectMeta: metav1.ObjectMeta{Name: "kelp:ask-for-logs"},
+		Rules:      []rbacv1.PolicyRule{{NonResourceURLs: []string{"/v1-kelp/logs"}, Verbs: []string{"get"}}},
 	}}
 }
 
@@ -68,5 +72,6 @@ func kelpBindings() []rbacv1.ClusterRoleBinding {
 		bind("kelp:floating-addresses", "kelp:floating-addresses", rbacv1.GroupKind, nodes),
 		bind("kelp:upgrades", "kelp:upgrades", rbacv1.GroupKind, nodes),
 		bind("kelp:monitoring", "kelp:monitoring", rbacv1.GroupKind, "system:monitoring"),
+		bind("kelp:ask-for-logs", "kelp:ask-for-logs", rbacv1.GroupKind, "system:authenticated"),
 	}
 }

@@ -5,6 +5,7 @@ package printable
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf16"
@@ -32,3 +33,8 @@ func Text(text string) string {
 
 // Line returns the text like Text, but on one line, with single spaces.
 func Line(text string) string { return Text(strings.Join(strings.Fields(text), " ")) }
+
+var colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+// WithoutColors removes the escape sequences with which programs color their logs.
+func WithoutColors(text string) string { return colors.ReplaceAllString(text, "") }

@@ -25,6 +25,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/healthcheck"
 	"github.com/kelp-project/kelp/pkg/internal/kubeclient"
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 	"github.com/kelp-project/kelp/pkg/node/shutdown"
 )
 
@@ -36,6 +37,9 @@ var ErrNotStarted = errors.New("the kubelet has not started yet")
 
 // Kubelet is the kubelet of this node.
 type Kubelet struct {
+	// KeptLogs has the logs of its containers, also of those that have ended.
+	KeptLogs *podlogs.Keeper
+
 	cfg     config.Config
 	in      Inputs
 	healthz atomic.Pointer[string] // the address of /healthz, "" if disabled
@@ -62,7 +66,7 @@ type Kubelet struct {
 
 // New returns a Kubelet that is not running.
 func New(cfg config.Config, in Inputs) *Kubelet {
-	return &Kubelet{cfg: cfg, in: in}
+	return &Kubelet{cfg: cfg, in: in, KeptLogs: podlogs.NewKeeper(cfg)}
 }
 
 // Merged returns the kubelet's arguments, including the user's. It checks them together with the

@@ -22,6 +22,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 	"github.com/kelp-project/kelp/pkg/node/shutdown"
 )
 
@@ -123,7 +124,9 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, volume
 	deps.Options = append(deps.Options, func(created *upstream.Kubelet) {
 		k.running.Store(created)
 		volumeWriters.pods, volumeWriters.runtime = created, deps.RemoteRuntimeService
+		k.KeptLogs.Attach(podlogs.Kubelet{LogDir: server.PodLogsDir, Pods: created.GetPods})
 	})
+	deps.OSInterface = keepLogs(ctx, deps.OSInterface, k.KeptLogs)
 	waits := newVolumeWaits(volumes.CheckVolume, volumeWriters, server.RootDirectory)
 	waits.admitWriter = volumes.AdmitWriter
 	if err := guardVolumes(ctx, deps.VolumePlugins, waits); err != nil {
@@ -148,6 +151,7 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, volume
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	wg.Go(func() { k.followResolvConf(ctx) })
+	wg.Go(func() { _ = k.KeptLogs.Run(ctx) }) // no error is permanent
 	if err := connect(ctx, server, deps); err != nil {
 		return err
 	}

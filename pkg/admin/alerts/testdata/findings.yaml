@@ -1116,14 +1116,14 @@
   text: CronJob shop/dump skips its runs
   cause: Job dump-29412 has not finished after 3d, and concurrencyPolicy is Forbid
   next:
-  - 'to end the Job, and delete it with the logs of its pods: kelp kubectl -n shop delete job dump-29412'
+  - 'to end the Job, and delete it with its pods: kelp kubectl -n shop delete job dump-29412'
   - to end runs that hang, set activeDeadlineSeconds in the jobTemplate
 - level: problem
   subject: pods
   text: CronJob shop/dump starts runs that do not finish
   cause: 4 Jobs are active; Job dump-29412 has not finished after 3d
   next:
-  - 'to end the Job, and delete it with the logs of its pods: kelp kubectl -n shop delete job dump-29412'
+  - 'to end the Job, and delete it with its pods: kelp kubectl -n shop delete job dump-29412'
   - to end runs that hang, set activeDeadlineSeconds in the jobTemplate
 - level: warning
   subject: pods
@@ -1199,7 +1199,7 @@
   cause: <Job has reached the specified backoff limit>
   next:
   - kelp kubectl -n shop logs -l batch.kubernetes.io/job-name=dump
-  - 'to delete the Job with the logs of its pods: kelp kubectl -n shop delete job <dump>'
+  - 'to delete the Job with its pods: kelp kubectl -n shop delete job <dump>'
 - level: warning
   subject: pods
   text: ReplicaSet shop/web will not start again
@@ -1515,9 +1515,9 @@
 - level: warning
   subject: pods
   text: the last run of CronJob shop/dump has not succeeded
-  cause: Kubernetes has deleted its Job with the log; to keep them, raise failedJobsHistoryLimit and ttlSecondsAfterFinished
+  cause: Kubernetes has deleted its Job
   next:
-  - kelp kubectl -n shop describe cronjob <dump>
+  - kelp pod-logs -n shop <cronjob/dump>
 - level: problem
   subject: pods
   text: the rollout of Deployment shop/web is stuck

@@ -437,6 +437,11 @@
   node: agent-1
   cause: 'the disk of the volumes in /var/lib/kelp/storage is not mounted: its volumes get no backups or standby copies, and no container starts with them'
   remedy: mount /var/lib/kelp/storage; if the disk is lost, run kelp volume restore for each claim
+- code: volume-disk-missing
+  object: /mnt/fast/kelp-storage
+  node: agent-1
+  cause: 'the volumes in /mnt/fast/kelp-storage are out of reach: the disk of /mnt/fast is not mounted: mount it or a new disk at /mnt/fast'
+  remedy: if that disk is gone for good, run kelp volume restore CLAIM --dir default for each of its claims
 - code: volume-ephemeral
   object: gitea/gitea
   node: server-1

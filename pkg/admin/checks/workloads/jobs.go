@@ -15,6 +15,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/observe"
 	"github.com/kelp-project/kelp/pkg/admin/observe/objects"
 	"github.com/kelp-project/kelp/pkg/health"
+	"github.com/kelp-project/kelp/pkg/node/podlogs"
 )
 
 // oldJob is the time after which a failed Job is only a warning.
@@ -52,7 +53,7 @@ func judgeJobs(e observe.Evidence) (list []issue.Issue) {
 		cron := &e.Cluster.CronJobs[i]
 		run, failed := newest[cron.UID]
 		if !failed {
-			run, failed = checkLastRun(cron)
+			run, failed = checkLastRun(e, cron)
 		}
 		if !failed {
 			run, failed = checkSchedule(e, cron, pods)
@@ -101,8 +102,10 @@ func checkJob(e observe.Evidence, job *batchv1.Job, pod *corev1.Pod) (run runFai
 		}
 		run.cause = name + " has failed: " + c.Reason
 		run.finding = issue.NewProblem(issue.SubjectPods, name+" has failed", cmp.Or(c.Message, c.Reason),
-			logsOfJob(job, pod), suggest.Deleting("to delete the Job with the logs of its pods", suggest.Kubectl(job, "delete", "job", job.Name)))
-		if pod != nil {
+			logsOfJob(e, job, pod), suggest.Deleting("to delete the Job with its pods", suggest.Kubectl(job, "delete", "job", job.Name)))
+		if pod == nil {
+			run.finding = withKeptLogs(e, run.finding, podlogs.Job, job, job.CreationTimestamp.Time)
+		} else {
 			run.finding = run.finding.WithLogsOf(pod)
 			if cause := whyKilled(e, pod); cause != "" {
 				run.finding.Cause += "; " + cause
@@ -126,7 +129,21 @@ func checkJob(e observe.Evidence, job *batchv1.Job, pod *corev1.Pod) (run runFai
 	return run, f.Level == issue.Problem
 }
 
-func logsOfJob(job *batchv1.Job, pod *corev1.Pod) string {
+func withKeptLogs(e observe.Evidence, f issue.Issue, kind string, o metav1.Object, since time.Time) issue.Issue {
+	if e.Config.PodLogs.Disable {
+		return f
+	}
+	return f.WithKeptLogs(podlogs.Query{Namespace: o.GetNamespace(), Kind: kind, Name: o.GetName(), Since: since})
+}
+
+func keptLogsOf(kind string, o metav1.Object) string {
+	return suggest.Command("kelp", "pod-logs", "-n", o.GetNamespace(), kind+"/"+o.GetName())
+}
+
+func logsOfJob(e observe.Evidence, job *batchv1.Job, pod *corev1.Pod) string {
+	if pod == nil && !e.Config.PodLogs.Disable {
+		return keptLogsOf(podlogs.Job, job)
+	}
 	if pod == nil && job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyOnFailure {
 		return "Kubernetes has deleted its pod with the log; restartPolicy: Never keeps it"
 	}
@@ -134,7 +151,7 @@ func logsOfJob(job *batchv1.Job, pod *corev1.Pod) string {
 }
 
 // checkLastRun reports a CronJob whose last run has not succeeded, and whose Job is gone.
-func checkLastRun(cron *batchv1.CronJob) (run runFailure, failed bool) {
+func checkLastRun(e observe.Evidence, cron *batchv1.CronJob) (run runFailure, failed bool) {
 	status := cron.Status
 	keepsNone := ptr.Deref(cron.Spec.FailedJobsHistoryLimit, 1) == 0 || cron.Spec.JobTemplate.Spec.TTLSecondsAfterFinished != nil
 	if !keepsNone || ptr.Deref(cron.Spec.Suspend, false) || status.LastScheduleTime == nil || len(status.Active) > 0 {
@@ -144,6 +161,11 @@ func checkLastRun(cron *batchv1.CronJob) (run runFailure, failed bool) {
 		return run, false
 	}
 	run.cause = "the last run of CronJob " + cron.Namespace + "/" + cron.Name + " has not succeeded"
-	run.finding = issue.NewWarning(issue.SubjectPods, run.cause, "Kubernetes has deleted its Job with the log; to keep them, raise failedJobsHistoryLimit and ttlSecondsAfterFinished", suggest.Describe("cronjob", cron))
+	look := keptLogsOf(podlogs.CronJob, cron)
+	if e.Config.PodLogs.Disable {
+		look = suggest.Describe("cronjob", cron)
+	}
+	run.finding = issue.NewWarning(issue.SubjectPods, run.cause, "Kubernetes has deleted its Job", look)
+	run.finding = withKeptLogs(e, run.finding, podlogs.CronJob, cron, status.LastScheduleTime.Time)
 	return run, true
 }

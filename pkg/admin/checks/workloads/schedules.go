@@ -133,7 +133,7 @@ func describeRun(e observe.Evidence, job *batchv1.Job) string {
 
 func endRun(job *batchv1.Job) []string {
 	return []string{
-		suggest.Deleting("to end the Job, and delete it with the logs of its pods", suggest.Kubectl(job, "delete", "job", job.Name)),
+		suggest.Deleting("to end the Job, and delete it with its pods", suggest.Kubectl(job, "delete", "job", job.Name)),
 		"to end runs that hang, set activeDeadlineSeconds in the jobTemplate",
 	}
 }

@@ -82,6 +82,9 @@ func ConnectAs(cfg config.Config, user rest.ImpersonationConfig) (Client, error)
 	return For(conf)
 }
 
+// Config returns the server and the identity of the client.
+func (c Client) Config() *rest.Config { return c.config }
+
 // Nodes returns all nodes, or that of an agent.
 func (c Client) Nodes(ctx context.Context) ([]corev1.Node, error) {
 	if c.node != "" {
