@@ -28,6 +28,7 @@ var Tested = map[string][]string{
 		"df", "ps", "kelp crictl rmi", "kelp kubectl top", "kelp snapshot save", "kelp status", "kelp kubectl delete validatingwebhookconfiguration",
 	},
 	"TestDisksFillAndHang":                          {"kelp volume purge"},
+	"TestLogsOutliveTheirPods":                      {"kelp pod-logs"},
 	"TestBackupSetup":                               {"kelp snapshot setup"},
 	"TestNodeLost":                                  {"kelp volume undelete"},
 	"TestDoctorReportsRefusals":                     {"kelp kubectl auth"},

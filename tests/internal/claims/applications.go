@@ -12,6 +12,8 @@ var applications = []Claim{
 		Files:    []string{"tests/cmd/web/peer.go", "tests/stand-ins/postgres"},
 	},
 	{Name: "TestRepositoryIsAppliedAndPruned", Packages: []string{"pkg/admin/checks/addons", "pkg/admin/observe/references"}},
+	{Name: "TestLogsOutliveTheirPods", Packages: []string{"pkg/node/podlogs", "pkg/admin/logs"}},
+	{Name: "TestVolumeOnSecondDisk", Packages: []string{"pkg/host/nodepaths"}},
 	{Name: "TestManifestsConverge", Packages: []string{"pkg/addons/manifests", "pkg/internal/watch"}},
 	{Name: "TestManifestsKeepBoundClaims", Packages: []string{"pkg/addons/manifests"}},
 	{Name: "TestManifestsChangeWhileKelpIsStopped", Packages: []string{"pkg/addons/manifests"}},
