@@ -18,9 +18,9 @@ import (
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
-// deletePods deletes the pods with the claim on some nodes, and waits until their containers have
+// deletePods deletes some of the pods that have the claim and a node, and waits until their containers have
 // stopped. It ignores their eviction budgets, and the pods that replace them.
-func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error {
+func (m *mover) deletePods(ctx context.Context, matches func(*corev1.Pod) bool) error {
 	namespace, _, _ := strings.Cut(m.Claim, "/")
 	api := m.c.Kube.CoreV1().Pods(namespace)
 	all, err := api.List(ctx, metav1.ListOptions{})
@@ -29,7 +29,7 @@ func (m *mover) deletePods(ctx context.Context, on func(node string) bool) error
 	}
 	pods := slices.DeleteFunc(all.Items, func(p corev1.Pod) bool {
 		isFinished := podutil.IsPodTerminal(&p) && p.DeletionTimestamp == nil // its deletion needs no kubelet
-		return p.Spec.NodeName == "" || !on(p.Spec.NodeName) || !scheduling.Mounts(&p, m.Claim) || isFinished
+		return p.Spec.NodeName == "" || !matches(&p) || !scheduling.Mounts(&p, m.Claim) || isFinished
 	})
 	if m.Step == operation.StepStop && m.Stopped.IsZero() && slices.ContainsFunc(pods, isFailing) {
 		m.WasFailing = true

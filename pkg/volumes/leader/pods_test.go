@@ -29,7 +29,7 @@ func TestEndedPodOfDeadNodeMakesWayForItsSuccessor(t *testing.T) {
 		return waitsForKubelet, nil, nil
 	})
 	m := &mover{c: &controller{Cluster: &volumes.Cluster{Kube: kube}}, Transfer: operation.Transfer{Claim: "shop/data"}}
-	if err := m.deletePods(t.Context(), func(string) bool { return true }); err != nil {
+	if err := m.deletePods(t.Context(), func(*corev1.Pod) bool { return true }); err != nil {
 		t.Fatal(err)
 	}
 	left, err := kube.CoreV1().Pods("shop").List(t.Context(), metav1.ListOptions{})

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -163,7 +165,7 @@ func (m *mover) stopPods(ctx context.Context) error {
 	if err := m.runJobUnlessGone(ctx, m.From(), job.Hold); err != nil {
 		return err
 	}
-	if err := m.deletePods(ctx, func(node string) bool { return node == m.Source }); err != nil {
+	if err := m.deletePods(ctx, func(p *corev1.Pod) bool { return p.Spec.NodeName == m.Source }); err != nil {
 		return err
 	}
 	if err := m.awaitUnused(ctx); err != nil {

@@ -3,6 +3,11 @@ package leader
 import (
 	"context"
 	"errors"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
 	"github.com/kelp-project/kelp/pkg/volumes/internal/operation"
@@ -22,11 +27,32 @@ func (m *mover) startPods(ctx context.Context) error {
 		m.AddNote(waitsForNode(m.Target))
 		return m.postponePods(ctx, m.To())
 	}
+	if err := m.deletePodsOfOldPath(ctx); err != nil {
+		return err
+	}
 	return m.replaceStrays(ctx)
 }
 
+// deletePodsOfOldPath deletes the pods that wait for another directory of the target. Their kubelet has read the former
+// PersistentVolume, and keeps waiting for its path.
+func (m *mover) deletePodsOfOldPath(ctx context.Context) error {
+	if m.Source != m.Target || m.InPlace() {
+		return nil
+	}
+	pv, err := m.c.Kube.CoreV1().PersistentVolumes().Get(ctx, m.Volume, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("read PersistentVolume: %w", err)
+	}
+	return m.deletePods(ctx, func(p *corev1.Pod) bool {
+		return p.Status.Phase == corev1.PodPending && !p.CreationTimestamp.After(pv.CreationTimestamp.Time)
+	})
+}
+
 func (m *mover) replaceStrays(ctx context.Context) error {
-	if err := m.deletePods(ctx, func(node string) bool { return node != m.Target }); err != nil {
+	if err := m.deletePods(ctx, func(p *corev1.Pod) bool { return p.Spec.NodeName != m.Target }); err != nil {
 		return err
 	}
 	return m.createPods(ctx, m.Target)
