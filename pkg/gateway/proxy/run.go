@@ -112,8 +112,11 @@ func (g *gateway) run(ctx context.Context, o Options, watchObjects func(context.
 	}
 	if o.TroubleLog != nil {
 		logging, stopLog := context.WithCancel(background)
+		troubles := g.metrics.LogTroubles()
+		var writing sync.WaitGroup
+		defer writing.Wait()
 		defer stopLog()
-		go g.metrics.LogTroubles().Run(logging, o.TroubleLog) // the exit must not wait for an output that nobody reads
+		writing.Go(func() { troubles.Run(logging, o.TroubleLog) })
 	}
 	var serving, watching sync.WaitGroup
 	serving.Go(func() { _ = management.Serve(listener) }) // ends with Close
