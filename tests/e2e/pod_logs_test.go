@@ -62,7 +62,7 @@ spec:
 func TestLogsOutliveTheirPods(t *testing.T) {
 	scenario.NeedHosts(t, 2)
 	scenario.CheckAdvice(t)
-	s := scenario.OwnServer(t, scenario.SpecNamed("logs"), scenario.WithGateway+"disable: [helm, metrics-server]\n")
+	s := scenario.OwnServer(t, scenario.SpecNamed("logs"), "gateway: {accessLog: false}\ndisable: [helm, metrics-server]\n")
 	s.MustStartKelp(t)
 	agent := scenario.OwnHost(t, scenario.SpecNamed("logs-agent"), "agent", scenario.ServerConfig(s, s.AgentToken(t)))
 	agent.MustStartKelp(t)

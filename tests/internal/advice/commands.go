@@ -11,7 +11,7 @@ import (
 var kind = regexp.MustCompile(`(?:^|\s)(` + strings.Join([]string{
 	`kelp kubectl(?: -n \S+)? (?:(?:annotate|delete|edit|label|patch) [a-z]+|[a-z]+)`,
 	`kelp (?:addon|alert|certificate|config|crictl|ctr|etcd|image|ingress|node|secrets-encrypt|snapshot|token|volume) [a-z-]+`,
-	`kelp (?:server --[a-z-]+|server|agent|args|check|doctor|kubeconfig|logs|status|upgrade)`,
+	`kelp (?:server --[a-z-]+|server|agent|args|check|doctor|kubeconfig|logs|pod-logs|status|upgrade)`,
 	`(?:apt-get|systemctl|rc-service|ip) [a-z][a-z-]*`,
 	`df|dig|dmesg|du|findmnt|iostat|journalctl|ls|mkdir|modprobe|mv|nc|ping|ps|rm|ss|timedatectl|touch|vmstat|^top|echo`,
 	`(?:cat|chmod|cp|curl|free|iptables|mount|nft|openssl|sysctl) [-/]+`,
@@ -43,7 +43,7 @@ func Script(suggestion string) (script, on string) {
 	return prose.ReplaceAllString(suggestion[at[2]:], ""), on
 }
 
-var reading = regexp.MustCompile(`^(kelp kubectl (get|describe|logs|top)|kelp \S+ (list|members|info)|kelp (check|doctor|logs|status)|` +
+var reading = regexp.MustCompile(`^(kelp kubectl (get|describe|logs|top)|kelp \S+ (list|members|info)|kelp (check|doctor|logs|pod-logs|status)|` +
 	`df|findmnt|ip address|ip route|journalctl|ls|ps|timedatectl|top|vmstat)$`)
 
 // OnlyReads reports whether a script changes nothing, and ends by itself.

@@ -2255,7 +2255,7 @@
 - level: warning
   subject: volumes
   text: directory /var/lib/kelp/storage/pvc-4f1c_shop_db on node agent-1 has no PersistentVolume
-  cause: its PersistentVolume is on another node, and this directory may contain writes that are missing from the volume
+  cause: its PersistentVolume is on another node or disk, and this directory may contain writes that are missing from the volume
   next:
   - to compare it with the other copies of its claim, list them with kelp volume list shop/db
   - copy what you need, then move the directory out of /var/lib/kelp/storage
