@@ -99,6 +99,6 @@ func TestLogsOutliveTheirPods(t *testing.T) {
 
 	agent.MustStopKelp(t)
 	s.CheckError(t, "logs of node "+agent.Name+" are missing", "pod-logs", "-n", "shop", "deployment/web")
-	s.MustShell(t, "kelp config cluster podLogs.disable=true")
+	s.MustWriteFile(t, scenario.ConfigFile+".d/logs.yaml", "podLogs: {disable: true}\n")
 	s.AwaitOutput(t, "test -e /var/log/kelp/pods || echo gone", "gone")
 }

@@ -33,7 +33,7 @@ func TestVolumeOnSecondDisk(t *testing.T) {
 	old.AwaitOutputWithin(t, scenario.PodUp, "curl -s -m 5 http://"+old.Address+":8091", "moved")
 	old.AwaitOutput(t, "ls -d /mnt/fast/kelp-storage/*_staging_pages /mnt/fast/kelp-storage/.trash/*/data | wc -l", "2")
 	store.SaveWithVolumes(t, old, 2)
-	old.AwaitNoProblem(t, scenario.Ready, "volumes")
+	old.AwaitNoFinding(t, "warning", "staging/pages")
 	token := old.ServerToken(t)
 	scenario.Destroy(t, old)
 
