@@ -48,7 +48,7 @@ func TestVolumeOnSecondDisk(t *testing.T) {
 	s.MustShell(t, "kelp kubectl -n staging scale deployment site --replicas=0; kelp kubectl -n staging wait --for=delete pod --all; umount /mnt/fast")
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "/mnt/fast", "is not mounted")
 	s.CheckError(t, "is not mounted", "volume", "restore", "staging/pages")
-	s.MustShell(t, `test -z "$(ls -A /mnt/fast)"; mount -o loop /var/lib/kubelet/disk /mnt/fast; kelp packaging /root`)
+	s.MustShell(t, `test -z "$(ls -A /mnt/fast)"; mount -o loop /var/lib/kubelet/disk /mnt/fast; kelp packaging /root; install /root/kelp-killall.sh /usr/local/bin`)
 	expectIn(t, s.MustShell(t, "sh /root/kelp-uninstall.sh --yes 2>&1"), "will delete the volume /mnt/fast/kelp-storage/pvc-")
 	s.AwaitOutput(t, "ls -A /mnt/fast", "lost+found")
 }
