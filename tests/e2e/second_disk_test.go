@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
@@ -18,10 +19,15 @@ func TestVolumeOnSecondDisk(t *testing.T) {
 	store.CreateSecret(t, old)
 	old.Apply(t, scenario.SiteWithVolume)
 	old.WriteSite(t, "production")
+	beforeMove := store.SaveWithVolumes(t, old, 1)
 	old.RunBlock(t, "applications.md", "second-disk-move", scenario.Placeholders{"shop/data", "default/pages"})
 	old.AwaitSite(t, "production")
 	old.WriteSite(t, "moved")
 	old.AwaitOutput(t, "cat /mnt/fast/kelp-storage/*_default_pages/index.html", "moved")
+	old.RunCommands(t, "recover.md", "same", map[string]string{"SNAPSHOT": beforeMove})
+	old.AwaitOutputWithin(t, scenario.VolumesBack, "kelp volume list -o wide | grep -o /mnt/fast$", "/mnt/fast")
+	old.MustKubectl(t, "rollout", "status", "deployment/site", "--timeout=3m")
+	old.AwaitSite(t, "moved")
 
 	old.Apply(t, scenario.Block(t, "applications.md", "second-disk-class"))
 	old.MakeNamespace(t, "staging")
@@ -48,7 +54,9 @@ func TestVolumeOnSecondDisk(t *testing.T) {
 	s.MustShell(t, "kelp kubectl -n staging scale deployment site --replicas=0; kelp kubectl -n staging wait --for=delete pod --all; umount /mnt/fast")
 	s.AwaitDiagnosis(t, scenario.PodUp, "problem", "/mnt/fast", "is not mounted")
 	s.CheckError(t, "is not mounted", "volume", "restore", "staging/pages")
-	s.MustShell(t, `test -z "$(ls -A /mnt/fast)"; mount -o loop /var/lib/kubelet/disk /mnt/fast; kelp packaging /root; install /root/kelp-killall.sh /usr/local/bin`)
+	s.MustShell(t, `test -z "$(ls -A /mnt/fast)"; mount -o loop /var/lib/kubelet/disk /mnt/fast`)
+	// The script deletes the binary, which test hosts have as a mount.
+	s.MustShell(t, "cd /root; kelp packaging .; cp "+hosts.KelpPath+" .; umount -l "+hosts.KelpPath+"; install kelp kelp-killall.sh /usr/local/bin")
 	expectIn(t, s.MustShell(t, "sh /root/kelp-uninstall.sh --yes 2>&1"), "will delete the volume /mnt/fast/kelp-storage/pvc-")
 	s.AwaitOutput(t, "ls -A /mnt/fast", "lost+found")
 }

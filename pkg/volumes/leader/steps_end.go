@@ -33,8 +33,8 @@ func (m *mover) startPods(ctx context.Context) error {
 	return m.replaceStrays(ctx)
 }
 
-// deletePodsOfOldPath deletes the pods that wait for another directory of the target. Their kubelet has read the former
-// PersistentVolume, and keeps waiting for its path.
+// deletePodsOfOldPath deletes the pods that use another directory of the target, or wait for it. Their kubelet has read
+// the former PersistentVolume, and keeps its path.
 func (m *mover) deletePodsOfOldPath(ctx context.Context) error {
 	if m.Source != m.Target || m.InPlace() {
 		return nil
@@ -46,9 +46,7 @@ func (m *mover) deletePodsOfOldPath(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read PersistentVolume: %w", err)
 	}
-	return m.deletePods(ctx, func(p *corev1.Pod) bool {
-		return p.Status.Phase == corev1.PodPending && !p.CreationTimestamp.After(pv.CreationTimestamp.Time)
-	})
+	return m.deletePods(ctx, func(p *corev1.Pod) bool { return !p.CreationTimestamp.After(pv.CreationTimestamp.Time) })
 }
 
 func (m *mover) replaceStrays(ctx context.Context) error {
