@@ -57,12 +57,17 @@ func (r Registry) Records(nodePath string) string {
 	return filepath.Join(r.dir, fmt.Sprintf("%.8x", sha256.Sum256([]byte(nodePath))))
 }
 
+// Has reports whether a node path is recorded.
+func (r Registry) Has(nodePath string) bool {
+	return atomicfile.Exists(filepath.Join(r.Records(nodePath), pathFile))
+}
+
 // Add records a node path, unless it is known.
 func (r Registry) Add(nodePath string) error {
-	file := filepath.Join(r.Records(nodePath), pathFile)
-	if atomicfile.Exists(file) {
+	if r.Has(nodePath) {
 		return nil
 	}
+	file := filepath.Join(r.Records(nodePath), pathFile)
 	if err := atomicfile.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("record directory of volumes: %w", err)
 	}

@@ -14,3 +14,9 @@ func IsOnNetwork(dir string) bool {
 	m := mountOf(dir)
 	return m != nil && slices.Contains(networkTypes, m.FSType)
 }
+
+// IsVolatile reports whether an existing directory is on a file system that a reboot empties.
+func IsVolatile(dir string) bool {
+	m := mountOf(dir)
+	return m != nil && slices.Contains([]string{"tmpfs", "ramfs", "devtmpfs", "proc", "sysfs"}, m.FSType)
+}

@@ -6,9 +6,19 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
+
+// pathOnDisk returns a path that does not exist yet.
+func pathOnDisk(t *testing.T) string {
+	dir := t.TempDir()
+	if disk.IsVolatile(dir) {
+		t.Skip("the temporary directory is in memory: set TMPDIR")
+	}
+	return filepath.Join(dir, "second")
+}
 
 func expectNodePath(t *testing.T, path, want string) {
 	t.Helper()
@@ -20,7 +30,7 @@ func expectNodePath(t *testing.T, path, want string) {
 func TestVolumeMovesToAnotherDirectoryOfItsNode(t *testing.T) {
 	w := newWorld(t)
 	w.lead(fencing.Epoch{})
-	second := filepath.Join(t.TempDir(), "second")
+	second := pathOnDisk(t)
 	first := w.provision("data", "agent", "old")
 	expectError(t, w.MoveInto(t.Context(), "shop/data", "", second, nil).Err, "has no directory "+second)
 	expectFiles(t, second, 0)
@@ -35,6 +45,12 @@ func TestVolumeMovesToAnotherDirectoryOfItsNode(t *testing.T) {
 		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
 			t.Errorf("%s: got %v, %v, want the mode %v", path, info, err, want)
 		}
+	}
+
+	must(t, os.Symlink(second, second+".link"))
+	for other, refusal := range map[string]string{second + ".link": "has volumes already", filepath.Dir(first): "has volumes already", "/proc": "is in memory"} {
+		expectError(t, w.MoveInto(t.Context(), "shop/data", "", other, nil).Err, refusal)
+		expectNodePath(t, w.expect("data", "agent", "old"), second)
 	}
 
 	w.backUp("first", 1)
@@ -53,7 +69,7 @@ func TestVolumeMovesToAnotherDirectoryOfItsNode(t *testing.T) {
 func TestRestoreWithoutTheDirectoryOffersTheDefaultOne(t *testing.T) {
 	w := newWorld(t)
 	w.lead(fencing.Epoch{})
-	second := filepath.Join(t.TempDir(), "second")
+	second := pathOnDisk(t)
 	w.provision("data", "agent", "saved")
 	must(t, os.Mkdir(second, 0o755), w.MoveInto(t.Context(), "shop/data", "", second, nil).Err)
 	w.backUp("first", 1)

@@ -31,6 +31,9 @@ func (s *site) addSecondDisk() {
 	must(s.t, os.Mkdir(s.second.mountPoint, 0o755), os.Mkdir(s.second.shelf, 0o755))
 	must(s.t, unix.Mount("none", s.second.shelf, "tmpfs", 0, fmt.Sprint("size=", 4*siteDiskSize)), unix.Mount("", s.second.shelf, "", unix.MS_PRIVATE, ""))
 	s.mountSecondDisk(true)
+	home := s.machines[withSecondDisk].Paths.LocalStorage
+	must(s.t, nodepaths.Beside(home).Add(s.second.mountPoint)) // kelp would refuse a new directory in memory
+	must(s.t, volumedir.At(home).In(s.second.mountPoint).Make())
 	s.t.Cleanup(func() {
 		s.mountSecondDisk(false)
 		must(s.t, unix.Unmount(s.second.shelf, unix.MNT_DETACH))
@@ -105,11 +108,8 @@ var restoreToDefault = action{
 	},
 }
 
-// A disk that kelp has never seen is no different from a plain directory, so only a known one goes missing.
 var unmountDisk = action{forms: []string{"unmount the second disk"}, onlyData: true, run: func(_ context.Context, s *site, _ step) effect {
-	if len(volumedir.At(s.machines[withSecondDisk].Paths.LocalStorage).Others()) > 0 {
-		s.mountSecondDisk(false)
-	}
+	s.mountSecondDisk(false)
 	return effect{}
 }}
 

@@ -101,7 +101,8 @@ func keepPlainFiles(ctx context.Context, path string) error {
 func (t *task) checkDisk(name string) error {
 	switch err := t.storage().CheckMounted(); {
 	case err != nil && t.nodePath != "":
-		return fmt.Errorf("%w; to use the default directory instead, pass --dir %s to kelp volume restore or kelp volume move", err, volumedir.DefaultDir)
+		return fmt.Errorf("on %s, %w; to use the default directory instead, pass --dir %s to kelp volume restore or kelp volume move",
+			t.Name, err, volumedir.DefaultDir)
 	case err != nil:
 		return err
 	}

@@ -1,6 +1,7 @@
 package volumedir
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,10 +100,33 @@ func (s Storage) checkNodePath() error {
 	switch {
 	case errors.Is(err, os.ErrNotExist), err == nil && !info.IsDir():
 		return fmt.Errorf("the node has no directory %s: mount its disk, or create it", s.nodePath)
-	case err == nil && disk.IsOnNetwork(s.nodePath): // another node would take the same directories for its own
-		return fmt.Errorf("%s is on a network file system, which cannot have local volumes: use a static volume", s.nodePath)
+	case err != nil || nodepaths.Beside(s.home).Has(s.nodePath):
+		return err
 	}
-	return err
+	return s.checkNewNodePath()
+}
+
+// checkNewNodePath returns an error for a directory that would lose volumes. If two names or two nodes had the same
+// files, a move between them would take the volume itself for its source.
+func (s Storage) checkNewNodePath() error {
+	switch {
+	case disk.IsOnNetwork(s.nodePath):
+		return fmt.Errorf("%s is on a network file system, which cannot have local volumes: use a static volume", s.nodePath)
+	case disk.IsVolatile(s.nodePath):
+		return fmt.Errorf("%s is in memory, so a reboot would delete its volumes: choose a directory on a disk", s.nodePath)
+	}
+	actual, err := filepath.EvalSymlinks(s.nodePath)
+	if err != nil {
+		return err
+	}
+	for _, other := range append(s.Others(), s.In("")) {
+		dir, err := filepath.EvalSymlinks(other.dir)
+		isInside := err == nil && contains(dir, actual)
+		if isInside || isSameFile(s.dir, other.dir) {
+			return fmt.Errorf("%s leads to %s, which has volumes already: name that directory as before", s.nodePath, cmp.Or(other.nodePath, other.dir))
+		}
+	}
+	return nil
 }
 
 // register makes the node remember a node path, and the disk on which it is.
@@ -119,6 +143,9 @@ func (s Storage) register() error {
 	mountPoint := disk.MountPointOf(s.nodePath)
 	if s.DiskRecord().MountPoint != "" || mountPoint == "/" || mountPoint == disk.MountPointOf(filepath.Dir(s.home)) {
 		return nil
+	}
+	if absent, err := s.Absent(); absent || err != nil { // this mount hides the volumes
+		return err
 	}
 	return s.SetDiskRecord(DiskRecord{MountPoint: mountPoint})
 }

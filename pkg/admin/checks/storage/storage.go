@@ -178,10 +178,11 @@ func missingVolume(e observe.Evidence, disk observe.Storage, claim string, v vol
 	}
 	accept := suggest.Command("touch", volumedir.Marker(v.Path))
 	restore := suggest.Command("kelp", "volume", "restore", claim, "--prefer", "newest")
+	next := []string{"if its disk is not mounted, mount it: " + suggest.On(node, suggest.Command("findmnt", "--target", filepath.Dir(v.Path)))}
 	if volumedir.NodePathOf(v.Path) != "" && !disk.Mounted {
 		restore += " --dir " + volumedir.DefaultDir
+		next = append(next, "if you have mounted a disk there after the volume was created, that hides it: unmount the disk, and copy "+disk.Dir+" to it")
 	}
-	next := []string{"if its disk is not mounted, mount it: " + suggest.On(node, suggest.Command("findmnt", "--target", filepath.Dir(v.Path)))}
 	cause := v.Problem()
 	otherwise := "or "
 	if !disk.Mounted {
