@@ -62,6 +62,9 @@ func printPodLogs(c *cli.Context) error {
 		count, err := logs.PrintPods(c.App.Writer, lines, c.String("output") == "json")
 		if count == 0 && err == nil {
 			fmt.Fprintf(c.App.ErrWriter, "No node has lines of %s/%s in namespace %s for this period.\n", q.Kind, q.Name, q.Namespace)
+			if q.Kind == podlogs.Pod {
+				fmt.Fprintf(c.App.ErrWriter, "For all pods of a workload, add its kind, as in deployment/%s.\n", q.Name)
+			}
 		}
 		return err
 	})

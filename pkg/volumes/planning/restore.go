@@ -198,6 +198,11 @@ func chooseForCopy(f volumes.Found, claim string, all []copies.Copy, rule copies
 	all = slices.DeleteFunc(slices.Clone(all), func(c copies.Copy) bool { return c.Kind == copies.Directory && c.State != copies.Released })
 	all = slices.DeleteFunc(all, func(c copies.Copy) bool { return c.Kind == copies.Standby && c.Entry.ID != rule.Entry }) // the original would lose it
 	choice, err := f.ChooseAmong(claim, all, rule)
+	_, hasVolume := f.VolumeOf(claim)
+	if hasVolume && rule.Wants == copies.Backup && !slices.ContainsFunc(all, func(c copies.Copy) bool { return c.Kind == copies.Backup }) {
+		err = fmt.Errorf("it has no backup: make one with kelp volume backup %s", claim)
+	}
+	choice.PassedOver = slices.DeleteFunc(choice.PassedOver, func(c copies.Copy) bool { return hasVolume && c.Entry.IsSuperseded() })
 	choice.Newer = nil
 	choice.Released = nil
 	choice.ForCopy = true
