@@ -43,7 +43,7 @@ func TestDeadDiskWithoutPairsIsReportedAndConfirmsNoVolume(t *testing.T) {
 	}))
 
 	var survey standby.Survey
-	must(t, node.surveyStandbys(&survey))
+	must(t, node.surveyStandbys(t.Context(), &survey))
 	if _, shown := survey.Volumes[name]; shown && !survey.ReadOnly {
 		t.Errorf("the survey confirms the volume: %+v", survey)
 	}
