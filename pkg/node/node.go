@@ -158,7 +158,7 @@ func proxyInputs(cfg config.Config, host Host, hostError error) proxy.Inputs {
 
 // KeptLogs returns the handler of podlogs.NodePath. The node is nil on a server without a kubelet.
 func (n *Node) KeptLogs() http.Handler {
-	if n == nil {
+	if n == nil || n.Kubelet == nil {
 		return http.NotFoundHandler()
 	}
 	return n.Kubelet.KeptLogs

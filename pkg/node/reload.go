@@ -26,7 +26,9 @@ func Appliers(n *Node) []reload.Applier {
 	}
 	return append(list,
 		reload.Applier{Name: names.NodeLabels, Settings: []string{"node.labels", "node.taints"}, Apply: n.Labels.Apply},
-		reload.Applier{Name: "pod-logs", Settings: []string{podlogs.Setting}, Apply: n.Kubelet.KeptLogs.Apply},
+		reload.Applier{Name: "pod-logs", Settings: []string{podlogs.Setting}, Apply: func(ctx context.Context, cfg config.Config) error {
+			return n.Kubelet.KeptLogs.Apply(ctx, cfg)
+		}},
 		reload.Applier{Name: "registries", Settings: []string{"containerd.registries"}, Apply: func(_ context.Context, cfg config.Config) error {
 			n.Containerd.SetRegistriesFile(cfg.Containerd.Registries)
 			return nil
