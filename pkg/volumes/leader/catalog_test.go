@@ -220,6 +220,11 @@ func TestDeletedClaimComesBackAsItWasAndOtherClaimMakesNameAmbiguous(t *testing.
 
 	w.provision("data", "agent", "")
 	w.backUp("third", 1)
+	must(t, w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data"}, nil).Err) // it has a backup of its own
+	w.expect("data", "agent", "")
+
+	w.removeObjects("data")
+	w.provision("data", "agent", "")
 	err = w.Restore(ctx, planning.RestoreRequest{Claim: "shop/data"}, nil).Err
 	for _, text := range []string{"2 claims", "--snapshot second: 8", "--snapshot third: 0"} {
 		expectError(t, err, text)

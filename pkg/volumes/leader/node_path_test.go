@@ -9,13 +9,14 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/disk"
 	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
+	"github.com/kelp-project/kelp/tests/need"
 )
 
 // pathOnDisk returns a path that does not exist yet.
 func pathOnDisk(t *testing.T) string {
 	dir := t.TempDir()
 	if disk.IsVolatile(dir) {
-		t.Skip("the temporary directory is in memory: set TMPDIR")
+		need.Missing(t, "needs a temporary directory on a disk: set GOTMPDIR")
 	}
 	return filepath.Join(dir, "second")
 }
