@@ -71,18 +71,27 @@ func requestAndAwait(ctx context.Context, ds *datastore.Datastore, members []vot
 		return err
 	}
 	defer local.Close()
-	if err := request(ctx, local, own); err != nil {
-		return err
-	}
 	client, err := ds.Client(remainingURLs(members, own)...)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	if err := poll.Until(ctx, removalTimeout, func(ctx context.Context) error { return checkRemoved(ctx, client, own) }); err != nil {
-		return fmt.Errorf("remove etcd member %s: not done yet, the other servers continue: %w", own.Name, err)
+	// An election can cut the connection, also after etcd has stored the request.
+	unconfirmed := request(ctx, local, own)
+	err = poll.Until(ctx, removalTimeout, func(ctx context.Context) error {
+		err := checkRemoved(ctx, client, own)
+		if err != nil && unconfirmed != nil {
+			unconfirmed = request(ctx, local, own)
+		}
+		return err
+	})
+	switch {
+	case err == nil:
+		return nil
+	case unconfirmed != nil:
+		return unconfirmed
 	}
-	return nil
+	return fmt.Errorf("remove etcd member %s: not done yet, the other servers continue: %w", own.Name, err)
 }
 
 // remainingURLs returns the client URLs of the other voters. If there are none, it returns those of
