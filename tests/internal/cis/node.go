@@ -38,7 +38,7 @@ func kubelet() []Control {
 		{"4.2.10", "The kubelet rotates its client certificate", NotApplicable, renews, nil},
 		{"4.2.11", "The kubelet rotates its serving certificate", NotApplicable, renews, nil},
 		{"4.2.12", "TLS uses only strong ciphers", Passes, "", strongCiphers(func(e Evidence) []string { return e.Kubelet.TLSCipherSuites })},
-		{"4.2.13", "The number of processes per pod is limited", Hardened, "`podPidsLimit: 4096`", kubeletHas("podPidsLimit", func(k kubeletConfiguration) bool { return k.PodPidsLimit != nil && *k.PodPidsLimit > 0 })},
+		{"4.2.13", "The number of processes per pod is limited", Passes, "half of the machine's limit; 4096 with the profile", kubeletHas("podPidsLimit", func(k kubeletConfiguration) bool { return k.PodPidsLimit != nil && *k.PodPidsLimit > 0 })},
 		{"4.2.14", "The default seccomp profile is RuntimeDefault", Passes, "", defaultSeccomp},
 	}
 }
