@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,12 +19,30 @@ import (
 // clockTick is longer than a step of the clock for timestamps.
 const clockTick = 11 * time.Millisecond
 
-// mappings has the inode numbers of files that a process can write through mmap. Such a write changes
-// no timestamp while its page is dirty. Devices are left out, because stat reports other ones on btrfs
-// and overlayfs. At worst, a file is read once more.
-type mappings map[uint64]bool
+// mappings has the devices of files that a process can write through mmap, by inode number. Such a write changes
+// no timestamp while its page is dirty.
+type mappings map[uint64][]uint64
 
-func (m mappings) has(e *entry) bool { return e.is(unix.S_IFREG) && m[e.Ino] }
+const zfsMagic = 0x2fc12fc1
+
+// hasOneDevice lists the file systems on which a mapping is compared by its device, too. Their small inode numbers
+// often equal those of shared memory. Elsewhere, stat can report another device, as on btrfs and overlayfs.
+var hasOneDevice = []uint32{unix.TMPFS_MAGIC, zfsMagic}
+
+func (m mappings) has(e *entry) bool {
+	devices := m[e.Ino]
+	if !e.is(unix.S_IFREG) || len(devices) == 0 {
+		return false
+	}
+	file, err := e.open(unix.O_PATH)
+	if err != nil {
+		return true
+	}
+	defer file.Close()
+	var fs unix.Statfs_t
+	isComparable := unix.Fstatfs(int(file.Fd()), &fs) == nil && slices.Contains(hasOneDevice, uint32(fs.Type))
+	return !isComparable || slices.Contains(devices, e.Dev)
+}
 
 func mappedFiles() mappings {
 	found := mappings{}
@@ -38,7 +57,9 @@ func mappedFiles() mappings {
 			fields := bytes.Fields(lines.Bytes())
 			if len(fields) > 5 && fields[1][1] == 'w' && fields[1][3] == 's' {
 				inode, _ := strconv.ParseUint(string(fields[4]), 10, 64) // no file has 0
-				found[inode] = true
+				var major, minor uint32
+				_, _ = fmt.Sscanf(string(fields[3]), "%x:%x", &major, &minor) // the kernel's format
+				found[inode] = append(found[inode], unix.Mkdev(major, minor))
 			}
 		}
 		_ = list.Close() // it was only read

@@ -15,6 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/kelp-project/kelp/tests/need"
+
 	"github.com/kelp-project/kelp/pkg/internal/poll"
 )
 
@@ -144,6 +146,26 @@ func TestWritesThroughMappingAreFound(t *testing.T) {
 	must(t, err, s.Update(t.Context()))
 	if got, err := os.ReadFile(s.Dir + "/db"); string(got) != "c" {
 		t.Errorf("the shadow has %q: %v", got, err)
+	}
+}
+
+func TestMappingOfAnotherFileSystemIsNoChange(t *testing.T) {
+	t.Parallel()
+	need.Privileges(t)
+	mapped, idle := t.TempDir(), t.TempDir()
+	for _, dir := range []string{mapped, idle} { // both files get the same inode number
+		must(t, unix.Mount("none", dir, "tmpfs", 0, ""), os.WriteFile(dir+"/db", []byte("a"), 0o600))
+		defer unix.Unmount(dir, unix.MNT_DETACH)
+	}
+	f, err := os.OpenFile(mapped+"/db", os.O_RDWR, 0)
+	must(t, err)
+	memory, err := unix.Mmap(int(f.Fd()), 0, 1, unix.PROT_WRITE, unix.MAP_SHARED)
+	must(t, err, f.Close())
+	defer unix.Munmap(memory)
+	for dir, want := range map[string]string{mapped: "db", idle: ""} {
+		if path, err := watch(t, dir).Changed(t.Context()); path != want || err != nil {
+			t.Errorf("the changed file is %q, want %q: %v", path, want, err)
+		}
 	}
 }
 
