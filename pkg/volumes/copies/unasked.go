@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kelp-project/kelp/pkg/volumes/internal/job"
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 // Unasked is a node that can have a copy of a claim, and has not listed its copies.
@@ -65,6 +67,10 @@ func (f Facts) Choose(claim string, all []Copy, r Rule) (Choice, error) {
 				u.Node, ErrAwaitsNode, describeSilence(u.Cause))
 		}
 	}
+	if err == nil && r.Entry == "" && f.mayHaveMovedAway(choice.Taken) {
+		return choice, fmt.Errorf("%s %w, and is out of reach: mount its disk, or if that is lost, take the data from before the move: kelp volume undelete %s --id %s",
+			strings.Join(choice.Away, ", "), ErrAwaitsNode, claim, choice.Taken.Entry.ID)
+	}
 	if err == nil {
 		return choice, checkServerResponds(choice.Taken, all)
 	}
@@ -75,6 +81,11 @@ func (f Facts) Choose(claim string, all []Copy, r Rule) (Choice, error) {
 		err = errors.Join(err, fmt.Errorf("%s can have a copy, and is out of reach", dir))
 	}
 	return choice, err
+}
+
+// mayHaveMovedAway reports whether a copy is the source of a move to a node that misses a disk, which can have later data.
+func (f Facts) mayHaveMovedAway(c Copy) bool {
+	return c.Entry.Reason == volumedir.VolumeMoved && len(f.Nodes[c.Entry.MovedTo].AwayDirs) > 0
 }
 
 // dependsOnNodes reports whether the rule could take another copy if a further node listed its own. Taken is

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/kelp-project/kelp/pkg/volumes/volumedir"
 )
 
 func TestChoiceWaitsIfSilentNodeCouldChangeIt(t *testing.T) {
@@ -41,5 +43,22 @@ func TestChoiceWaitsIfSilentNodeCouldChangeIt(t *testing.T) {
 		if notes := strings.Join(choice.Notes(), "; "); !strings.Contains(notes, "former") || strings.Contains(notes, "unrelated") {
 			t.Errorf("%s: the notes are %q, want only the former node", name, notes)
 		}
+	}
+}
+
+func TestSourceOfMoveIsTakenOnlyByNameWhileTargetMissesDisk(t *testing.T) {
+	t.Parallel()
+	source := Copy{Kind: Trash, State: Usable, Identity: Identity{Volume: testVolume, Origin: testVolume}, Time: noon, Node: "server"}
+	source.Entry.ID = "entry"
+	source.Entry.Reason = volumedir.VolumeMoved
+	source.Entry.MovedTo = "server"
+	facts := Facts{Servers: map[string]bool{"server": true}, Nodes: map[string]Node{"server": {AwayDirs: []string{"/mnt/fast"}}}}
+	for _, rule := range []Rule{{}, {Wants: Trash}, {Wants: Backup, Prefer: PreferNewest}} {
+		if _, err := facts.Choose("shop/db", []Copy{source}, rule); !errors.Is(err, ErrAwaitsNode) || !strings.Contains(err.Error(), "/mnt/fast") {
+			t.Errorf("%+v: the error is %v, want a wait for the disk", rule, err)
+		}
+	}
+	if _, err := facts.Choose("shop/db", []Copy{source}, Rule{Wants: Trash, Entry: "entry"}); err != nil {
+		t.Error(err)
 	}
 }
