@@ -165,7 +165,7 @@ func (s *site) checkBounded(all []foundCopy, isOrdinary bool) violation {
 		case isOrdinary:
 			return violation{"a copy outlasts retention after an ordinary life", fmt.Sprint(c, ", warns: ", c.warns)}
 		case expires && !s.lacksStamps:
-			return violation{"a copy outlasts retention without a warning", c.String()}
+			return violation{"a copy outlasts retention without a warning", c.String() + s.describeFates(c.claim)}
 		}
 	}
 	return violation{}

@@ -203,5 +203,6 @@ func (s *site) couldBeTaken(c, taken foundCopy, said string) bool {
 	isDirectory := c.reason == "" && c.repository == ""
 	renamed := isDirectory && filepath.Base(c.name) != filepath.Base(taken.name)
 	unconfirmed := strings.Contains(said, "node "+c.node+" is not known")
-	return sameInstallation && c.reason != volumedir.DataReplaced && !renamed && !unconfirmed
+	isOnMissingDisk := c.wasDown && s.isUp(c.node) && strings.Contains(said, "out of reach")
+	return sameInstallation && c.reason != volumedir.DataReplaced && !renamed && !unconfirmed && !isOnMissingDisk
 }
