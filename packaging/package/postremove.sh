@@ -110,6 +110,7 @@ purge_node() {
 	for dir in /var/lib/kubelet /var/log/pods /var/log/containers /var/log/kelp/pods; do
 		if can_purge $dir; then delete $dir; fi
 	done
+	rmdir /var/log/kelp 2>/dev/null || true
 	# Other runtimes use the CNI plugins, too.
 	delete /var/lib/cni/results/kelp-* /var/lib/cni/networks/kelp
 	grep -lF /run/kelp/ /var/lib/cni/results/* 2>/dev/null | while IFS= read -r file; do rm -f "$file"; done
