@@ -6,7 +6,9 @@ import (
 	"os"
 
 	"github.com/kelp-project/kelp/pkg/cli"
+	_ "github.com/kelp-project/kelp/pkg/cli/english" // shortens the start
 	"github.com/kelp-project/kelp/pkg/process/container"
+	_ "github.com/kelp-project/kelp/pkg/process/earlygc" // shortens the start
 )
 
 func main() {

@@ -37,21 +37,37 @@ Examples:
 // App returns the command line. Each call returns a new one, because urfave/cli stores parsed
 // values in it.
 func App() *cli.App {
+	return appOf(slices.Concat(
+		group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), etcdCommand(), upgradeCommand()),
+		group("Application Commands", ingressCommand(), imageCommand(), addonCommand()),
+		group("Backup and Recovery Commands", snapshotCommand(), volumeCommand(), migrateCommand()),
+		group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), historyCommand(), dashboardCommand(), podLogsCommand(), logsCommand(), alertCommand(), checkCommand(), configCommand(), argsCommand()),
+		toolCommands(),
+		group("Other Commands", completionCommand(), completeCommand(), helmCommand(), licensesCommand(), manifestCommand(), packagingCommand(), versionCommand()),
+		[]*cli.Command{helpCommand()},
+	))
+}
+
+// appFor returns as much of App as a command line needs.
+func appFor(args []string) *cli.App {
+	if len(args) > 1 && slices.Contains(tools, args[1]) {
+		return appOf(toolCommands())
+	}
+	return App()
+}
+
+func toolCommands() []*cli.Command {
+	return group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand())
+}
+
+func appOf(commands []*cli.Command) *cli.App {
 	app := &cli.App{
-		Name:        "kelp",
-		Usage:       "Kubernetes for your own machines, with HTTPS, backups and failover",
-		Description: description,
-		HideVersion: true, // versionFlag prints several lines
-		Flags:       []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "Print the versions of kelp, Kubernetes and Go", DisableDefaultText: true}, cli.HelpFlag},
-		Commands: slices.Concat(
-			group("Cluster Commands", serverCommand(), agentCommand(), tokenCommand(), nodeCommand(), certificateCommand(), secretsEncryptCommand(), etcdCommand(), upgradeCommand()),
-			group("Application Commands", ingressCommand(), imageCommand(), addonCommand()),
-			group("Backup and Recovery Commands", snapshotCommand(), volumeCommand(), migrateCommand()),
-			group("Configuration and Diagnostic Commands", statusCommand(), doctorCommand(), historyCommand(), dashboardCommand(), podLogsCommand(), logsCommand(), alertCommand(), checkCommand(), configCommand(), argsCommand()),
-			group("Embedded Tools", kubectlCommand(), kubeconfigCommand(), ctrCommand(), crictlCommand()),
-			group("Other Commands", completionCommand(), completeCommand(), helmCommand(), licensesCommand(), manifestCommand(), packagingCommand(), versionCommand()),
-			[]*cli.Command{helpCommand()},
-		),
+		Name:                  "kelp",
+		Usage:                 "Kubernetes for your own machines, with HTTPS, backups and failover",
+		Description:           description,
+		HideVersion:           true, // versionFlag prints several lines
+		Flags:                 []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "Print the versions of kelp, Kubernetes and Go", DisableDefaultText: true}, cli.HelpFlag},
+		Commands:              commands,
 		Action:                root,
 		CustomAppHelpTemplate: appHelp,
 
@@ -146,7 +162,7 @@ func Run(ctx context.Context, args []string) error {
 	if len(args) > 1 && slices.Contains([]string{"status", "doctor"}, args[1]) {
 		klog.SetLogger(logr.Discard()) // client-go logs slow requests, which these commands report themselves
 	}
-	return execute(ctx, App(), args)
+	return execute(ctx, appFor(args), args)
 }
 
 // isDaemon reports whether a command line runs a server or an agent, whose log has a filter.

@@ -72,7 +72,7 @@ func completeCommand() *cli.Command {
 
 // completeKubectl calls kubectl's own __complete, which prints the same format.
 func completeKubectl(c *cli.Context, words []string) error {
-	return App().RunContext(c.Context, slices.Concat([]string{"kelp", "kubectl", "__complete"}, words))
+	return appOf(toolCommands()).RunContext(c.Context, slices.Concat([]string{"kelp", "kubectl", "__complete"}, words))
 }
 
 type candidate struct{ word, help string }

@@ -82,9 +82,10 @@ func isOwn(flags []cli.Flag, name string) bool {
 // withConfigFlags returns a command's own flags and those of "kelp server". The command accepts
 // all of them, and its help shows its own and --config.
 func withConfigFlags(own ...cli.Flag) []cli.Flag {
+	hasOwn := slices.ContainsFunc(own, func(f cli.Flag) bool { _, ok := f.(*ownFlag); return ok })
 	own = append(own, k3sFlags()...)
 	for _, f := range ServerFlags() {
-		if isOwn(own, f.Names()[0]) {
+		if hasOwn && isOwn(own, f.Names()[0]) { // Names is slow
 			continue
 		}
 		switch f := f.(type) {

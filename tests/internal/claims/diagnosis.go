@@ -6,7 +6,7 @@ var diagnosis = []Claim{
 	{Name: "TestClusterStatus", Packages: []string{"pkg/admin/observe", "pkg/admin/status", "pkg/admin/observe/objects"}},
 	{Name: "TestCommandsWithKubeconfig", Packages: []string{"pkg/admin/remote", "pkg/admin/status"}},
 	{Name: "TestDashboard", Packages: []string{"pkg/admin/history/dashboard", "pkg/admin/history/display", "pkg/admin/history/terminal"}},
-	{Name: "TestEmbeddedTools", Packages: []string{"pkg/cli", "pkg/cli/crictl"}},
+	{Name: "TestEmbeddedTools", Packages: []string{"pkg/cli", "pkg/cli/crictl", "pkg/cli/english", "pkg/process/earlygc"}},
 	{
 		Name:     "TestMetricsAndHealth",
 		Packages: []string{"pkg/admin/metrics", "pkg/internal/counters"},
