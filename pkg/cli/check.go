@@ -10,6 +10,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/admin/preflight"
 	"github.com/kelp-project/kelp/pkg/cluster/identity"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/firewall"
 )
 
 func checkCommand() *cli.Command {
@@ -40,7 +41,7 @@ func check(c *cli.Context) error {
 	if c.Bool("agent") {
 		role = preflight.Agent
 	}
-	report := preflight.Inspect(cfg, role)
+	report := preflight.Inspect(cfg, role, firewall.ReadOnce(c.Context))
 	report.Findings = withRoleChange(c.Context, cfg, c.Bool("agent"), report.Findings)
 	report.Findings = append(report.Findings, checkIdentity(cfg, role)...)
 	if given(c, "output") == "json" {

@@ -21,6 +21,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/datastore"
 	"github.com/kelp-project/kelp/pkg/host/membership"
 	"github.com/kelp-project/kelp/pkg/node"
+	"github.com/kelp-project/kelp/pkg/node/firewall"
 	"github.com/kelp-project/kelp/pkg/server"
 )
 
@@ -63,8 +64,9 @@ func runDoctor(c *cli.Context) error {
 			cfg = last
 		}
 	}
-	host := func() []issue.Issue { return append(late, hostFindings(cfg)...) }
-	e := observe.Collect(c.Context, observe.Evidence{Scope: observe.ForDoctor, Config: cfg, ConfigErr: invalid}, observe.Options{Host: host})
+	rules := firewall.ReadOnce(c.Context)
+	host := func() []issue.Issue { return append(late, hostFindings(cfg, rules)...) }
+	e := observe.Collect(c.Context, observe.Evidence{Scope: observe.ForDoctor, Config: cfg, ConfigErr: invalid}, observe.Options{Host: host, Firewall: rules})
 	e = e.ForUser(c.Context, remote.User())
 	if e.Server && e.API.Available() {
 		if err := doctor.ReadChanges(c.Context, &e, remote.User()); err != nil {
@@ -102,7 +104,7 @@ func problemsOf(report doctor.Report) error {
 }
 
 // hostFindings returns the preflight checks that did not pass, and the number of those that did.
-func hostFindings(cfg config.Config) []issue.Issue {
+func hostFindings(cfg config.Config, rules firewall.Reading) []issue.Issue {
 	role := preflight.Server
 	if keys, err := bundle.Installed(cfg.Paths()); err == nil && !keys && !datastore.HasCluster(cfg) {
 		_, joined, _ := membership.Read(cfg.Paths())
@@ -111,7 +113,7 @@ func hostFindings(cfg config.Config) []issue.Issue {
 			role = preflight.Agent
 		}
 	}
-	report := preflight.Inspect(cfg, role)
+	report := preflight.Inspect(cfg, role, rules)
 	passed := 0
 	var list []issue.Issue
 	for _, f := range report.Findings {

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/join/bundle"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/datastore"
+	"github.com/kelp-project/kelp/pkg/node/firewall"
 	"github.com/kelp-project/kelp/pkg/node/floating"
 )
 
@@ -34,6 +35,8 @@ type Options struct {
 	Machines func(context.Context, config.Config) Machines
 	// Host runs the checks of this machine. The default runs those that can find an error.
 	Host func() []issue.Issue
+	// Firewall returns the rules of this machine. The default reads them.
+	Firewall firewall.Reading
 	// Blames reports whether a source shows a problem. Such a result is used only once, so blame always rests on
 	// new evidence, and a repair is noticed at once.
 	Blames func(Evidence, Source) bool
@@ -48,6 +51,9 @@ func Collect(ctx context.Context, e Evidence, opts Options) Evidence {
 		defer cancel()
 	}
 	opts.Timeout = cmp.Or(opts.Timeout, APITimeout)
+	if opts.Firewall == nil {
+		opts.Firewall = firewall.ReadOnce(ctx)
+	}
 	e.Now = time.Now()
 	e.options = opts
 	if e.Scope != ForUser {

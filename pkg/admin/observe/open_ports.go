@@ -37,11 +37,11 @@ func withServices(ctx context.Context, client objects.Client, c objects.Cluster)
 }
 
 // observeOpenPorts returns the ports that are open although the firewall of the host denies them.
-func observeOpenPorts(ctx context.Context, cfg config.Config, c objects.Cluster) (open []OpenPort) {
+func observeOpenPorts(cfg config.Config, c objects.Cluster, read firewall.Reading) (open []OpenPort) {
 	if !cfg.KubeProxyEnabled() {
 		return nil
 	}
-	rules, _ := firewall.Read(ctx) // the checks of the machine report the error
+	rules, _ := read() // the checks of the machine report the error
 	for _, h := range firewall.Hosts(cfg) {
 		for _, p := range slices.Concat(ServicePorts(cfg, c.Services, h.Address), hostPorts(c.Pods, cfg.Node.Name)) {
 			if blocks := rules.Bypassed(h, strings.ToLower(string(p.Protocol)), uint16(p.Port), uint16(p.Target)); len(blocks) > 0 {

@@ -70,7 +70,7 @@ func lacksKeys(e Evidence) bool {
 
 func readPorts(ctx context.Context, e Evidence, found *Evidence) {
 	c := withServices(ctx, e.Client, e.Cluster)
-	found.OpenPorts = observeOpenPorts(ctx, e.Config, c)
+	found.OpenPorts = observeOpenPorts(e.Config, c, e.options.Firewall)
 	found.HiddenListeners = observeHiddenListeners(c, e.Config.Node.Name)
 }
 

@@ -1,9 +1,7 @@
 package preflight
 
 import (
-	"context"
 	"slices"
-	"time"
 
 	"github.com/kelp-project/kelp/pkg/apis/names"
 	"github.com/kelp-project/kelp/pkg/config"
@@ -13,13 +11,11 @@ import (
 const firewallCheck = "firewall"
 
 // inspectFirewall reports the rules of any program that would drop packets of pods or of visitors.
-func inspectFirewall(cfg config.Config) []Finding {
+func inspectFirewall(cfg config.Config, read firewall.Reading) []Finding {
 	if cfg.Components.DisableAgent {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	rules, err := firewall.Read(ctx)
+	rules, err := read()
 	blocking := func(packets []firewall.Packet) []firewall.Block {
 		return slices.DeleteFunc(firewall.Certain(rules.Blocks(packets...)), firewall.Block.OpenedByKelp)
 	}

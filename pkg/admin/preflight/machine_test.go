@@ -15,6 +15,7 @@ import (
 
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/node/firewall"
 )
 
 func TestCheckMachine(t *testing.T) {
@@ -280,7 +281,7 @@ func TestInspectDoesNotChangeTheDataDirectory(t *testing.T) {
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	report := Inspect(cfg, Server)
+	report := Inspect(cfg, Server, firewall.ReadOnce(t.Context()))
 	for _, check := range []string{"disk speed", "time", "swap", "inotify", "memory and cpus", "other software", "firewall", "security modules"} {
 		if os.Geteuid() == 0 && !strings.Contains(checks(report), check+"\n") && check != "time" && check != "disk speed" {
 			t.Errorf("%s was not checked: %+v", check, report.Findings)

@@ -14,6 +14,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/internal/atomicfile"
 	"github.com/kelp-project/kelp/pkg/internal/hint"
+	"github.com/kelp-project/kelp/pkg/node/firewall"
 	"github.com/kelp-project/kelp/pkg/node/hostruntime"
 	"github.com/kelp-project/kelp/pkg/pki"
 	"github.com/kelp-project/kelp/pkg/process/clock"
@@ -80,8 +81,8 @@ func CheckRestart(cfg config.Config, role Role) error { return inspect(cfg, role
 
 // Inspect runs all checks, also those that are too slow for a start, such as the speed of the disk.
 // What a running kelp uses on this data directory does not count as a problem.
-func Inspect(cfg config.Config, role Role) Report {
-	return inspection{holderOf: datadir.Holder, advises: true}.run(cfg, role)
+func Inspect(cfg config.Config, role Role, rules firewall.Reading) Report {
+	return inspection{holderOf: datadir.Holder, advises: true, rules: rules}.run(cfg, role)
 }
 
 // InspectForErrors is like Inspect, but omits the slow checks that find only warnings.
@@ -104,6 +105,7 @@ type inspection struct {
 	holderOf func(dataDir string) (int, error)
 	// advises enables the checks that find only warnings.
 	advises bool
+	rules   firewall.Reading // for one of these
 }
 
 func (in inspection) run(cfg config.Config, role Role) Report {
@@ -131,13 +133,13 @@ func (in inspection) run(cfg config.Config, role Role) Report {
 		add(checkDatastoreDisk(cfg.DataDir, dir, d)...)
 	}
 	if in.advises {
-		add(advise(cfg, role, r.Holder)...)
+		add(in.advise(cfg, role, r.Holder)...)
 	}
 	return r
 }
 
 // advise runs the checks that find only warnings. The status does not run them, so they cannot return errors.
-func advise(cfg config.Config, role Role, holder int) []Finding {
+func (in inspection) advise(cfg config.Config, role Role, holder int) []Finding {
 	var r Report
 	add := func(found ...Finding) { r.Findings = append(r.Findings, found...) }
 	if !cfg.Components.DisableAgent {
@@ -147,7 +149,7 @@ func advise(cfg config.Config, role Role, holder int) []Finding {
 	if holder == 0 { // a running kelp knows whether the gateway has got its ports
 		add(checkGatewayPorts(cfg, observeGatewayPorts("/proc"))...)
 	}
-	add(inspectFirewall(cfg)...)
+	add(inspectFirewall(cfg, in.rules)...)
 	add(checkProxies(observeProxies("/proc", holder))...)
 	dir := datastoreDir(cfg, role)
 	if d, err := observeDisk(dir); err == nil && d.Usable() && !d.ReadOnly && d.Free > minFree {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/kelp-project/kelp/pkg/internal/child"
 )
@@ -73,4 +75,16 @@ func readNFTable(ctx context.Context, family, name string) (*table, error) {
 func output(ctx context.Context, program string, args ...string) (string, error) {
 	out, err := child.Command(ctx, program, args...).Output()
 	return string(out), err
+}
+
+// Reading returns the same rules to all its callers.
+type Reading func() (Rules, error)
+
+// ReadOnce returns a Reading that calls Read at its first use, with a time limit.
+func ReadOnce(ctx context.Context) Reading {
+	return sync.OnceValues(func() (Rules, error) {
+		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+		defer cancel()
+		return Read(ctx)
+	})
 }
