@@ -77,7 +77,7 @@ func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
 	}
 	r.local = local
 	if r.started.IsZero() {
-		r.started = time.Now()
+		defer r.begin(ctx, from)()
 	}
 	if r.Volumes {
 		r.volumes, r.lacking = saveVolumes(ctx, from, r)
@@ -95,6 +95,22 @@ func Live(ctx context.Context, from Source, r Request) (store.Entry, error) {
 		Publish(ctx, from, e)
 	}
 	return e, err
+}
+
+// begin sets the time in the name of the snapshot to the first second that no other snapshot has.
+func (r *Request) begin(ctx context.Context, from Source) (release func()) {
+	r.started = time.Now()
+	for disk.AcceptsWrites(ctx, string(from.Dir)) == nil && from.CheckDir() == nil {
+		release, err := from.Dir.Reserve(r.fileName(from))
+		if err == nil {
+			return release
+		}
+		if !errors.Is(err, os.ErrExist) {
+			break
+		}
+		r.started = r.started.Add(time.Second)
+	}
+	return func() {} // the save reports what is wrong with the directory
 }
 
 // fileName returns the name of the snapshot's file.

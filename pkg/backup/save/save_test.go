@@ -127,3 +127,23 @@ func TestServerThatIsStillJoiningIsReported(t *testing.T) {
 		t.Errorf("got %q and %v, want %q", missing, err, want)
 	}
 }
+
+func TestSnapshotsOfOneSecondGetDifferentNames(t *testing.T) {
+	t.Parallel()
+	from := SourceOf(machine(t))
+	var names []string
+	for i := range 4 {
+		r := Request{Name: "twice"}
+		defer r.begin(t.Context(), from)()
+		name := r.fileName(from)
+		if slices.Contains(names, name) {
+			t.Errorf("two snapshots have the name %s", name)
+		}
+		names = append(names, name)
+		if i%2 == 0 { // this one finishes before the next begins
+			if err := os.Rename(from.Dir.Path(name)+".partial", from.Dir.Path(name)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 
@@ -34,7 +33,7 @@ func Asked(ctx context.Context, from Source, r Request) (Twinned, error) {
 		e, err := Live(ctx, from, r)
 		return Twinned{Entry: e}, err
 	}
-	r.started = time.Now()
+	defer r.begin(ctx, from)()
 	twin := r
 	twin.original = store.ObjectName(r.fileName(from))
 	var result Twinned

@@ -281,6 +281,25 @@ func MayHaveFile(dir, name string) bool {
 	return false
 }
 
+// Reserve keeps other callers from getting the name of a snapshot until release. It returns fs.ErrExist if the name is
+// taken.
+func (d Dir) Reserve(name string) (release func(), err error) {
+	if err := d.create(); err != nil {
+		return nil, err
+	}
+	partial, err := os.OpenFile(d.Path(name)+partialSuffix, os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	release = func() { _ = os.Remove(partial.Name()) } // Add has renamed it, or a later one removes it
+	_ = partial.Close()                                // it is empty
+	if atomicfile.Exists(d.Path(name)) {
+		release()
+		return nil, fs.ErrExist
+	}
+	return release, nil
+}
+
 // Add creates a snapshot. It gets its final name after it was written to the disk and verified.
 func (d Dir) Add(ctx context.Context, name, passphrase string, fill func(*os.File) error) (Entry, error) {
 	if err := d.create(); err != nil {
