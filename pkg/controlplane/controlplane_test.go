@@ -19,6 +19,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/apiserver"
 	"github.com/kelp-project/kelp/pkg/controlplane/controllermanager"
+	"github.com/kelp-project/kelp/pkg/controlplane/creations"
 	"github.com/kelp-project/kelp/pkg/controlplane/listener"
 	"github.com/kelp-project/kelp/pkg/controlplane/scheduler"
 	"github.com/kelp-project/kelp/pkg/datastore"
@@ -82,6 +83,8 @@ type plane struct {
 	began   time.Time
 	ctx     context.Context
 	running []running
+
+	creations creations.Counter
 }
 
 type running struct {
@@ -152,6 +155,7 @@ func startPlane(t testing.TB, cfg config.Config, paths config.Paths) (*plane, *a
 		Datastore: apiserver.Datastore(store.endpoint),
 		Single:    datastore.Kind(cfg) == config.DatastoreSQLite,
 		Publish:   api.Set,
+		Creations: &p.creations,
 	})
 	p.start("apiserver", server.Run)
 	p.ready("apiserver serving", server.WaitForServing)
@@ -173,7 +177,7 @@ func TestControlPlane(t *testing.T) {
 			if hasDefault := must(server.HasPodSecurityDefault())(t); hasDefault != (kind == config.DatastoreSQLite) {
 				t.Errorf("Pod Security has a default: %t", hasDefault)
 			}
-			manager := controllermanager.New(cfg, controllermanager.Inputs{Paths: paths})
+			manager := controllermanager.New(cfg, controllermanager.Inputs{Paths: paths, Single: kind == config.DatastoreSQLite, Creations: &p.creations})
 			p.start("controller-manager", manager.Run)
 			sched := scheduler.New(cfg, scheduler.Inputs{Paths: paths})
 			p.start("scheduler", sched.Run)
@@ -186,6 +190,7 @@ func TestControlPlane(t *testing.T) {
 			p.ready("node-ipam", ipam.Ready)
 			nodesGetPodCIDRs(t, p, client)
 			anonymousRequests(t, cfg, paths)
+			nothingOutlivesItsNamespace(t, p, cfg)
 			if kind == config.DatastoreSQLite {
 				changesOfOperatorsStay(t, p, cfg, client)
 				ingressesArePublished(t, p, cfg, client)
@@ -196,6 +201,7 @@ func TestControlPlane(t *testing.T) {
 				chartsFollowTheirObjects(t, p, cfg)
 				doctorFindsWebhook(t, p, cfg, client)
 				specsArePublished(t, p, cfg, client)
+				specsFollowDefinitions(t, p, cfg, client)
 				policiesAreChecked(t, p, client)
 				singleWritersStopFirst(t, p, cfg)
 				tenantsGetNoRoot(t, p, cfg)

@@ -13,6 +13,8 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/discovery/cached/disk"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -62,6 +64,7 @@ func specsArePublished(t testing.TB, p *plane, cfg config.Config, client kuberne
 		"apis/apps/v1":                      "io.k8s.api.apps.v1.Deployment",
 		"apis/metrics.k8s.io/v1beta1":       "io.k8s.metrics.pkg.apis.metrics.v1beta1.NodeMetrics",
 		"apis/apiregistration.k8s.io/v1":    "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIService",
+		"apis/apiextensions.k8s.io/v1":      "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition",
 		"apis/gateway.networking.k8s.io/v1": "io.k8s.networking.gateway.v1.HTTPRoute",
 	} {
 		if !strings.Contains(string(get("/openapi/v3/"+path)), `"`+kind+`"`) {
@@ -71,6 +74,41 @@ func specsArePublished(t testing.TB, p *plane, cfg config.Config, client kuberne
 			t.Errorf("version 2 does not have %s", kind)
 		}
 	}
+}
+
+const gadgets = `{"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "gadgets.example.test"},
+"spec": {"group": "example.test", "scope": "Namespaced", "names": {"plural": "gadgets", "kind": "Gadget"}, "versions": [{"name": "v1", "served": true,
+"storage": true, "schema": {"openAPIV3Schema": {"type": "object", "properties": {%q: {"type": "string"}}}}}]}}`
+
+// specsFollowDefinitions creates, changes and deletes a definition, and reads both versions as a client with a cache.
+func specsFollowDefinitions(t testing.TB, p *plane, cfg config.Config, client kubernetes.Interface) {
+	t.Helper()
+	const definition = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/gadgets.example.test"
+	cached := must(disk.NewCachedDiscoveryClientForConfig(must(clientcmd.BuildConfigFromFlags("", cfg.Kubeconfig.Path))(t), t.TempDir(), t.TempDir(), 0))(t)
+	await := func(want string) {
+		p.ready("specs with the field "+want, func(ctx context.Context) error {
+			v2, err := cached.RESTClient().Get().AbsPath("/openapi/v2").DoRaw(ctx)
+			cached.Invalidate() // all but the cache of HTTP
+			paths, listErr := cached.OpenAPIV3().Paths()
+			var v3 []byte
+			if spec, listed := paths["apis/example.test/v1"]; listed && err == nil {
+				v3, err = spec.Schema("application/json")
+			}
+			for _, text := range [][]byte{v2, v3} {
+				if got := regexp.MustCompile(`gadget(Colour|Weight)`).Find(text); string(got) != want {
+					err = errors.Join(err, fmt.Errorf("a spec has the field %q", got))
+				}
+			}
+			return errors.Join(err, listErr)
+		})
+	}
+	api := client.Discovery().RESTClient()
+	for _, field := range []string{"gadgetColour", "gadgetWeight"} {
+		must(api.Patch(types.ApplyPatchType).AbsPath(definition).Param("fieldManager", "test").Body(fmt.Appendf(nil, gadgets, field)).DoRaw(p.ctx))(t)
+		await(field)
+	}
+	must(api.Delete().AbsPath(definition).DoRaw(p.ctx))(t)
+	await("")
 }
 
 // policiesAreChecked checks that the status of a policy reports unknown fields. The controller reads

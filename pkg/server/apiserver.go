@@ -46,6 +46,7 @@ func newAPIServer(s *subsystems, api *latest.Value[listener.API], endpoints []en
 	inputs := apiServerInputs(s.config, s.datastore.Endpoint())
 	inputs.Publish = api.Set
 	inputs.Denials = &s.denials
+	inputs.Creations = &s.creations
 	inputs.Streams = []string{logs.PodsPath, podlogs.ServerPath}
 	inputs.CheckNode = s.machines.Machines.Check
 	if s.drill != nil {

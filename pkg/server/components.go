@@ -213,7 +213,8 @@ func leaderComponents(s *subsystems) []supervisor.Component {
 
 func controllers(s *subsystems) []supervisor.Component {
 	paths := s.config.Paths()
-	manager := controllermanager.New(s.config, controllermanager.Inputs{Paths: paths})
+	isSingle := datastore.Kind(s.config) == config.DatastoreSQLite
+	manager := controllermanager.New(s.config, controllermanager.Inputs{Paths: paths, Single: isSingle, Creations: &s.creations})
 	sched := scheduler.New(s.config, scheduler.Inputs{Paths: paths})
 	list := []supervisor.Component{
 		{

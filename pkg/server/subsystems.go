@@ -26,6 +26,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/config/reload"
 	"github.com/kelp-project/kelp/pkg/controlplane/apiserver"
+	"github.com/kelp-project/kelp/pkg/controlplane/creations"
 	"github.com/kelp-project/kelp/pkg/controlplane/denials"
 	"github.com/kelp-project/kelp/pkg/controlplane/listener"
 	"github.com/kelp-project/kelp/pkg/controlplane/secretsencryption"
@@ -105,6 +106,7 @@ type subsystems struct {
 	listener  *listener.Server
 	apiServer *apiserver.APIServer
 	denials   denials.Counter
+	creations creations.Counter
 }
 
 // newSubsystems only calls constructors: it starts nothing and changes no files.

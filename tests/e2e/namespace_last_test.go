@@ -56,6 +56,7 @@ for version in 1 2; do kelp image import --name localhost/app:$version /root/app
 	s.CheckError(t, "no snapshot on the servers has", "snapshot", "restore", "--namespace=fault")
 
 	_ = t.Run("a long grace period delays nothing", s.deleteNamespace) &&
+		t.Run("the data is found as soon as the namespace is gone", s.actRightAfterDeletion) &&
 		t.Run("a waiting claim gets its data with its key", s.installAgain) &&
 		t.Run("a claim in use fails at once", s.deleteClaimInUse) &&
 		t.Run("an old image gets only old data", s.goBack)
@@ -83,6 +84,21 @@ func (s vaultTest) deleteNamespace(t *testing.T) {
 	expectIn(t, s.MustShell(t, restoreVault), "created    secret/key", "data from the trash", "from snapshot deleted-vault-")
 	s.await(t, "tuesday", "localhost/app:2")
 	s.AwaitOutput(t, restoreVault+" | grep -c ^created || true", "0")
+}
+
+func (s vaultTest) actRightAfterDeletion(t *testing.T) {
+	const deleteVault = "kelp kubectl delete namespace vault; "
+	s.write(t, "noon")
+	s.MustShell(t, deleteVault+restoreVault)
+	s.await(t, "noon", "localhost/app:2")
+
+	s.write(t, "night")
+	s.MustShell(t, "cat >/root/vault.yaml <<'END'\n"+fmt.Sprintf(vault, "localhost/app:2")+"END\n"+
+		deleteVault+"kelp kubectl create namespace vault; kelp kubectl apply -f /root/vault.yaml")
+	s.AwaitOutputWithin(t, scenario.PodUp, inVault+"describe pvc data | grep -o -m1 'kelp volume undelete'", "kelp volume undelete")
+	s.AwaitOutput(t, inVault+"get pvc data -o jsonpath={.status.phase}", "Pending")
+	s.MustShell(t, restoreVault)
+	s.await(t, "night", "localhost/app:2")
 }
 
 func (s vaultTest) installAgain(t *testing.T) {

@@ -37,11 +37,12 @@ func TestOnePackageCreatesAPIClients(t *testing.T) {
 	t.Parallel()
 	names := regexp.MustCompile(`^(New\w*ForConfig\w*|\w*RESTClientFor\w*|BuildConfigFrom\w+)$`)
 	onlyIn(t, "pkg/internal/kubeclient", names, "other clients are limited to 5 requests per second, and do not report failing watches", map[string]string{
-		"pkg/gateway/gatewayapi/component.go": "only this package needs the typed client of the Gateway API",
-		"pkg/gateway/proxy/source/source.go":  "the gateway's program must stay small",
-		"pkg/addons/helm/release/client.go":   "a discovery client of its own has a timeout, unlike that of a Set",
-		"pkg/addons/manifests/client.go":      "a discovery client of its own has a timeout, unlike that of a Set",
-		"pkg/node/kubelet/client.go":          "these are the clients of upstream's kubelet, with its settings",
+		"pkg/gateway/gatewayapi/component.go":   "only this package needs the typed client of the Gateway API",
+		"pkg/gateway/proxy/source/source.go":    "the gateway's program must stay small",
+		"pkg/addons/helm/release/client.go":     "a discovery client of its own has a timeout, unlike that of a Set",
+		"pkg/addons/manifests/client.go":        "a discovery client of its own has a timeout, unlike that of a Set",
+		"pkg/controlplane/apiserver/openapi.go": "the API server reads its own definitions, with the settings of its loopback client",
+		"pkg/node/kubelet/client.go":            "these are the clients of upstream's kubelet, with its settings",
 	})
 }
 

@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 	"k8s.io/apiserver/pkg/admission"
+	"k8s.io/apiserver/pkg/admission/plugin/namespace/lifecycle"
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/options/encryptionconfig/controller"
 	"k8s.io/client-go/rest"
@@ -29,6 +31,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/cluster/registry"
 	"github.com/kelp-project/kelp/pkg/config"
 	"github.com/kelp-project/kelp/pkg/controlplane/baseline"
+	"github.com/kelp-project/kelp/pkg/controlplane/creations"
 	"github.com/kelp-project/kelp/pkg/controlplane/denials"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/coexist"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
@@ -63,6 +66,8 @@ type Inputs struct {
 	AdaptToDrill func(object, old runtime.Object)
 	// Denials counts the requests that the authorizer denies. It can be nil.
 	Denials *denials.Counter
+	// Creations counts the objects that are about to be stored. It can be nil.
+	Creations *creations.Counter
 }
 
 // APIServer is kube-apiserver in this process.
@@ -104,9 +109,18 @@ func (a *APIServer) options() (*options.ServerRunOptions, *arguments.Set, error)
 	addPlugin(opts, baseline.PluginName, baseline.NewPlugin())
 	addNodeClaims(opts, a.in.CheckNode)
 	addDrill(opts, a.in.AdaptToDrill)
+	recheck, err := creations.NewPlugin(cmp.Or(a.in.Creations, &creations.Counter{}))
+	if err != nil {
+		return nil, nil, err
+	}
+	addPlugin(opts, creations.PluginName, recheck)
 	opts.Admission.GenericAdmission.Decorators = append(opts.Admission.GenericAdmission.Decorators, coexist.Exemptions)
 	all := flags.Of("kube-apiserver", opts.Flags())
-	return opts, set, all.Parse(set, a.cfg.Args.APIServer)
+	err = all.Parse(set, a.cfg.Args.APIServer)
+	if plugins := opts.Admission.GenericAdmission; !isEnabled(plugins, lifecycle.PluginName) {
+		plugins.DisablePlugins = append(plugins.DisablePlugins, creations.PluginName)
+	}
+	return opts, set, err
 }
 
 // Run serves the API until ctx ends.
@@ -210,6 +224,7 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 	disableSlowHooks(cfg)
 	deferOpenAPI(cfg.KubeAPIs.ControlPlane.Generic)
 	definitions := cfg.ApiExtensions.GenericConfig
+	deferOpenAPI(&definitions.Config)
 	definitions.AggregatedDiscoveryGroupManager = oldTraefikLast{definitions.AggregatedDiscoveryGroupManager}
 	metricsapi.DescribeTypes(cfg.KubeAPIs.ControlPlane.Generic.OpenAPIConfig, cfg.KubeAPIs.ControlPlane.Generic.OpenAPIV3Config)
 	ready, err := cfg.Complete()
@@ -236,6 +251,12 @@ func (a *APIServer) build(ctx context.Context, completed options.CompletedOption
 	}
 	specs, err := newOpenAPISpecs(cfg.KubeAPIs.ControlPlane.Generic, server.GenericAPIServer, builtin)
 	if err != nil {
+		return nil, nil, err
+	}
+	if err := server.GenericAPIServer.AddPostStartHook("kelp-index-definitions", func(hook genericapiserver.PostStartHookContext) error {
+		a.background.Go(func() { specs.custom.index.run(hook) })
+		return nil
+	}); err != nil {
 		return nil, nil, err
 	}
 	for path, handler := range a.in.Handlers {

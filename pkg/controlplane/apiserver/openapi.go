@@ -7,9 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/emicklei/go-restful/v3"
+	"k8s.io/apiextensions-apiserver/pkg/client/clientset/clientset"
 	"k8s.io/apiserver/pkg/endpoints/openapi"
 	genericapiserver "k8s.io/apiserver/pkg/server"
-	"k8s.io/apiserver/pkg/server/mux"
 	"k8s.io/kube-openapi/pkg/common"
 	"k8s.io/kube-openapi/pkg/common/restfuladapter"
 )
@@ -24,26 +25,26 @@ const (
 	specTimeout = 30 * time.Second
 )
 
-// openAPISpecs are the OpenAPI specs of the built-in resources, which are generated for the requests
-// that need them and released afterwards. Clients get them from upstream's aggregator, together with
-// those of CustomResourceDefinitions and aggregated APIs.
+// openAPISpecs are the OpenAPI specs of the built-in and the custom resources, which are generated for the requests
+// that need them and released afterwards. Clients get them from upstream's aggregator, together with those of
+// aggregated APIs.
 //
 // Upstream (Kubernetes 1.37) generates all specs before it serves requests, which takes a third of the
 // time until a node is ready, and keeps them. Remove it when upstream releases them. TestControlPlane
 // reads all specs, and TestAggregatorReleasesVersion2 uses the aggregator.
 type openAPISpecs struct {
-	v2          *specV2
-	v3          *specsV3
-	definitions *genericapiserver.GenericAPIServer // serves CustomResourceDefinitions
+	v2     *specV2
+	v3     *specsV3
+	custom *customSpecs
 }
 
-// deferOpenAPI prevents upstream from generating the specs of the built-in resources. It must be
-// called before the configuration is completed.
-func deferOpenAPI(builtin *genericapiserver.Config) {
-	builtin.SkipOpenAPIInstallation = true
+// deferOpenAPI prevents one of upstream's servers from generating specs. It must be called before the
+// configuration is completed.
+func deferOpenAPI(server *genericapiserver.Config) {
+	server.SkipOpenAPIInstallation = true
 	// Upstream would set these to closures that refer to the definitions of all types.
-	builtin.OpenAPIConfig.GetOperationIDAndTagsFromRoute = operationOf
-	builtin.OpenAPIV3Config.GetOperationIDAndTagsFromRoute = operationOf
+	server.OpenAPIConfig.GetOperationIDAndTagsFromRoute = operationOf
+	server.OpenAPIV3Config.GetOperationIDAndTagsFromRoute = operationOf
 }
 
 func operationOf(route common.Route) (id string, tags []string, err error) {
@@ -61,23 +62,42 @@ func newOpenAPISpecs(config *genericapiserver.Config, aggregator, builtin *gener
 	if !ok {
 		return nil, fmt.Errorf("server of the built-in resources delegates to unknown type %T", builtin.NextDelegate())
 	}
-	container, paths := builtin.Handler.GoRestfulContainer, builtin.Handler.NonGoRestfulMux
-	s := &openAPISpecs{
-		v2: newSpecV2(aggregator.Handler.NonGoRestfulMux), v3: newSpecsV3(container, config.OpenAPIV3Config), definitions: definitions,
+	client, err := clientset.NewForConfig(builtin.LoopbackClientConfig)
+	if err != nil {
+		return nil, fmt.Errorf("create client for CustomResourceDefinitions: %w", err)
 	}
+	container := routesOf(builtin, definitions)
+	s := &openAPISpecs{
+		v2: newSpecV2(aggregator.Handler.NonGoRestfulMux), v3: newSpecsV3(container, config.OpenAPIV3Config),
+		custom: newCustomSpecs(newDefinitionIndex(client)),
+	}
+	paths := builtin.Handler.NonGoRestfulMux
 	paths.Handle(openAPIv2, s.v2.source(generatedV2(container, config.OpenAPIConfig)))
 	paths.Handle(openAPIv3, s.v3)
 	paths.HandlePrefix(openAPIv3+"/", s.v3)
+	paths = definitions.Handler.NonGoRestfulMux
+	paths.Handle(openAPIv2, s.v2.source(http.HandlerFunc(s.custom.serveV2)))
+	paths.HandleFunc(openAPIv3, s.custom.serveList)
+	paths.HandlePrefix(openAPIv3+"/", http.HandlerFunc(s.custom.serveV3))
 	return s, nil
+}
+
+// routesOf returns the routes of some servers, which never change.
+func routesOf(servers ...*genericapiserver.GenericAPIServer) *restful.Container {
+	all, seen := restful.NewContainer(), map[string]bool{}
+	for _, server := range servers {
+		for _, service := range server.Handler.GoRestfulContainer.RegisteredWebServices() {
+			if !seen[service.RootPath()] {
+				seen[service.RootPath()] = true
+				all.Add(service)
+			}
+		}
+	}
+	return all
 }
 
 // start must be called after the aggregator is prepared, and before it runs.
 func (s *openAPISpecs) start() {
-	// The aggregator also has a copy of the spec of the CustomResourceDefinitions.
-	custom, paths := mux.NewPathRecorderMux("custom-resources"), s.definitions.Handler.NonGoRestfulMux
-	s.definitions.OpenAPIVersionedService.RegisterOpenAPIVersionedService(openAPIv2, custom)
-	paths.Unregister(openAPIv2)
-	paths.Handle(openAPIv2, s.v2.source(custom))
 	s.v2.start()
 	s.v3.start()
 }

@@ -16,6 +16,7 @@ import (
 	"k8s.io/kubernetes/cmd/kube-controller-manager/names"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/controlplane/creations"
 	"github.com/kelp-project/kelp/pkg/controlplane/internal/flags"
 	"github.com/kelp-project/kelp/pkg/internal/arguments"
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
@@ -26,16 +27,23 @@ import (
 type ControllerManager struct {
 	cfg    config.Config
 	paths  config.Paths
+	in     Inputs
 	health flags.Health
 	merged func() (*arguments.Set, error) // cached, because Ready is called often
 }
 
 // Inputs are the dependencies of the controller manager.
-type Inputs struct{ Paths config.Paths }
+type Inputs struct {
+	Paths config.Paths
+	// Single is set if the datastore allows only one server.
+	Single bool
+	// Creations are those of the API server in this process. It can be nil.
+	Creations *creations.Counter
+}
 
 // New returns the controller manager. It does not start before Run.
 func New(cfg config.Config, in Inputs) *ControllerManager {
-	c := &ControllerManager{cfg: cfg, paths: in.Paths}
+	c := &ControllerManager{cfg: cfg, paths: in.Paths, in: in}
 	c.merged = sync.OnceValues(func() (*arguments.Set, error) {
 		_, set, err := c.options()
 		return set, err
@@ -108,6 +116,9 @@ func (c *ControllerManager) Run(ctx context.Context) error {
 	group, running := errgroup.WithContext(ctx)
 	if takePolicyStatus(cfg) {
 		group.Go(func() error { return runPolicyStatus(running, cfg) })
+	}
+	if deletesNamespaces(cfg) {
+		group.Go(func() error { return hurryNamespaces(running, cfg, c.in) })
 	}
 	// Upstream runs in this goroutine, so that the supervisor recovers from its panics.
 	err = app.Run(running, cfg.Complete())

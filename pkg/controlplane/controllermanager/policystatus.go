@@ -57,7 +57,7 @@ func runPolicyStatus(ctx context.Context, cfg *config.Config) error {
 	case <-exists:
 	}
 	dependencies := app.ControllerContext{
-		ClientBuilder:   clientbuilder.NewDynamicClientBuilder(rest.AnonymousClientConfig(cfg.Kubeconfig), cfg.Client.CoreV1(), metav1.NamespaceSystem),
+		ClientBuilder:   serviceAccounts(cfg),
 		InformerFactory: factory,
 		ComponentConfig: cfg.ComponentConfig,
 		RESTMapper:      restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(cfg.Client.Discovery())),
@@ -71,4 +71,9 @@ func runPolicyStatus(ctx context.Context, cfg *config.Config) error {
 		controller.Run(ctx)
 		return nil
 	})
+}
+
+// serviceAccounts returns the clients with which upstream's controllers act.
+func serviceAccounts(cfg *config.Config) clientbuilder.ControllerClientBuilder {
+	return clientbuilder.NewDynamicClientBuilder(rest.AnonymousClientConfig(cfg.Kubeconfig), cfg.Client.CoreV1(), metav1.NamespaceSystem)
 }

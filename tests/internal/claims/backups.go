@@ -30,7 +30,7 @@ var backups = []Claim{
 	{Name: "TestDrill", Packages: []string{"pkg/backup/drill", "pkg/host/fencing"}},
 	{Name: "TestNamespaceRestore", Packages: []string{"pkg/backup/namespace", "pkg/backup/objects"}},
 	{Name: "TestUninstalledWordPressComesBack", Packages: []string{"pkg/backup/namespace", "pkg/backup/deletions"}},
-	{Name: "TestRestoreWithoutSnapshotName", Packages: []string{"pkg/backup/namespace", "pkg/backup/deletions", "pkg/backup/versions"}},
+	{Name: "TestRestoreWithoutSnapshotName", Packages: []string{"pkg/backup/namespace", "pkg/backup/deletions", "pkg/backup/versions", "pkg/controlplane/creations"}},
 	{Name: "TestMigrationFromK3s", Packages: []string{"pkg/backup/namespace", "pkg/backup/objects"}},
 	{
 		Name:     "TestDatabasesSurviveDeletionAndLoss",
