@@ -24,8 +24,19 @@ func Until(ctx context.Context, limit time.Duration, try func(context.Context) e
 	return Forever(ctx, try)
 }
 
+// Closely is Until without back-off, for a cheap attempt on which an outage depends.
+func Closely(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return repeat(ctx, func(time.Duration) time.Duration { return Interval }, try)
+}
+
 // Forever is Until without a limit.
 func Forever(ctx context.Context, try func(context.Context) error) error {
+	return repeat(ctx, backOff, try)
+}
+
+func repeat(ctx context.Context, pause func(waited time.Duration) time.Duration, try func(context.Context) error) error {
 	started := time.Now()
 	for {
 		err := try(ctx)
@@ -35,7 +46,7 @@ func Forever(ctx context.Context, try func(context.Context) error) error {
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("after %s: %w; last error: %w", time.Since(started).Round(time.Millisecond), ctx.Err(), err)
-		case <-time.After(backOff(time.Since(started))):
+		case <-time.After(pause(time.Since(started))):
 		}
 	}
 }

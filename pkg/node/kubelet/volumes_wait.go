@@ -24,6 +24,8 @@ const (
 	volumeWaitLimit = 30 * time.Minute
 	// predecessorWaitLimit is short, because other pods that have ended cannot unmount the volume meanwhile.
 	predecessorWaitLimit = time.Minute
+	// firstWaitLimit lets most predecessors end before the refusal that gives a pod its event, and the kubelet a pause.
+	firstWaitLimit = time.Second
 	// maxRefusals limits the pods and volumes whose last refusal is remembered.
 	maxRefusals = 1000
 )
@@ -73,17 +75,22 @@ func (w volumeWaits) admit(ctx context.Context, spec *volume.Spec, pod *corev1.P
 	key := podVolume{pod.UID, dir}
 	limit := volumeWaitLimit
 	_, hasPredecessor := errors.AsType[predecessorRuns](err)
+	until := poll.Until
 	if hasPredecessor {
-		limit = predecessorWaitLimit
+		limit, until = predecessorWaitLimit, poll.Closely // the application is down from the end of that pod
+		if !w.repeats(key, err) && !w.holdsUpOthers(spec, pod) {
+			limit = firstWaitLimit
+			w.refusals.Add(key, err.Error())
+		}
 	}
 	// The kubelet neither mounts nor unmounts a local volume for other pods during a mount of it.
 	if w.repeats(key, err) && (hasPredecessor || !w.isMounted(spec)) {
-		_ = poll.Until(ctx, limit, func(context.Context) error { // err has the result
+		_ = until(ctx, limit, func(context.Context) error { // err has the result
 			try()
 			if !w.repeats(key, err) {
 				return nil
 			}
-			if waiting, ok := errors.AsType[predecessorRuns](err); ok && w.holdsUpOthers(spec) {
+			if waiting, ok := errors.AsType[predecessorRuns](err); ok && w.holdsUpOthers(spec, pod) {
 				waiting.mayMount = true
 				err = waiting
 				return nil
@@ -101,10 +108,10 @@ func (w volumeWaits) admit(ctx context.Context, spec *volume.Spec, pod *corev1.P
 
 // holdsUpOthers reports whether another pod needs a mount of a local volume, and has no reason to wait. All pods
 // share the kubelet's pause after a refused mount, and the refused pod usually gets the next attempt, too.
-func (w volumeWaits) holdsUpOthers(spec *volume.Spec) bool {
+func (w volumeWaits) holdsUpOthers(spec *volume.Spec, pod *corev1.Pod) bool {
 	return spec.PersistentVolume.Spec.Local != nil && w.writers.isWantedByOther(spec, func(other types.UID) bool {
 		_, isRefused := w.refusals.Get(podVolume{other, directoryOf(spec)})
-		return isRefused
+		return isRefused || other == pod.UID
 	})
 }
 

@@ -227,8 +227,8 @@ func TestWaitForPredecessorEndsWithItAndYieldsToOtherPods(t *testing.T) {
 			synctest.Wait()
 			return result
 		}
-		if first := attempt(m.next); len(first) == 0 || <-first == nil {
-			t.Fatal("the first attempt gives the pod no event")
+		if first := attempt(m.next); len(first) > 0 || <-first == nil {
+			t.Fatal("the first attempt does not wait, or gives the pod no event")
 		}
 		if _, err := waits.admit(t.Context(), m.spec, nil); err != nil {
 			t.Errorf("a container of a pod that has the volume cannot restart: %v", err)
