@@ -24,6 +24,8 @@ var parts = []part{
 	{"judge", (*bench).judge},
 	{"target-reboot", (*bench).targetReboot},
 	{"target-idle", (*bench).targetIdle},
+	{"target-daily", (*bench).targetDaily},
+	{"target-backup", (*bench).targetBackup},
 }
 
 // selectParts returns the parts in a list of names, or all parts for an empty list. The name targets

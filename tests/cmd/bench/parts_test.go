@@ -6,7 +6,7 @@ func TestOnlySelectsParts(t *testing.T) {
 	t.Parallel()
 	for only, want := range map[string]string{
 		"":                namesOf(parts),
-		"targets":         "target-reboot,target-idle",
+		"targets":         "target-reboot,target-idle,target-daily,target-backup",
 		"standby,history": "standby,history",
 	} {
 		if got, err := selectParts(only); namesOf(got) != want || err != nil {

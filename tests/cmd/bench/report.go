@@ -29,16 +29,15 @@ type Report struct {
 	// Finished lists the parts that a resumed run skips.
 	Finished []string `json:"finished,omitempty"`
 
-	RebootTargets []Runs            `json:"rebootTargets,omitempty"`
-	IdleTargets   []Runs            `json:"idleTargets,omitempty"`
-	Outages       *OutageFigures    `json:"outages,omitempty"`
-	Standby       *StandbyFigures   `json:"standby,omitempty"`
-	Backups       []DatabaseBackups `json:"backups,omitempty"`
-	History       *HistoryFigures   `json:"history,omitempty"`
-	Months        []MonthFigures    `json:"months,omitempty"`
-	Judge         []JudgeFigures    `json:"judge,omitempty"`
-	Scale         []ScaleFigures    `json:"scale,omitempty"`
-	Changes       []ChangeFigures   `json:"changes,omitempty"`
+	Targets Targets           `json:"targets,omitzero"`
+	Outages *OutageFigures    `json:"outages,omitempty"`
+	Standby *StandbyFigures   `json:"standby,omitempty"`
+	Backups []DatabaseBackups `json:"backups,omitempty"`
+	History *HistoryFigures   `json:"history,omitempty"`
+	Months  []MonthFigures    `json:"months,omitempty"`
+	Judge   []JudgeFigures    `json:"judge,omitempty"`
+	Scale   []ScaleFigures    `json:"scale,omitempty"`
+	Changes []ChangeFigures   `json:"changes,omitempty"`
 }
 
 func (r Report) header() string { return fmt.Sprintf("%s, %s\n\n", r.Machine, r.When) }

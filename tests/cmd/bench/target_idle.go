@@ -15,7 +15,7 @@ import (
 const startedPods = 40
 
 // readIdle measures an idle server, the start of 40 pods, and the idle server with these pods.
-func (m *subject) readIdle(ctx context.Context, runtime runtimeName) ([]reading, error) {
+func (m *subject) readIdle(ctx context.Context) ([]reading, error) {
 	if err := m.start(ctx, m.settle*3/4); err != nil {
 		return nil, err
 	}
@@ -27,7 +27,7 @@ func (m *subject) readIdle(ctx context.Context, runtime runtimeName) ([]reading,
 	if err != nil {
 		return nil, err
 	}
-	if err := m.checkRuntime(ctx, runtime, startedPods); err != nil {
+	if err := m.checkRuntime(ctx, startedPods); err != nil {
 		return nil, err
 	}
 	if err := pause(ctx, m.settle/4); err != nil {
@@ -81,22 +81,18 @@ func (m *subject) startPods(ctx context.Context) (seconds, cpu float64, err erro
 	return seconds, (after - before).Seconds(), err
 }
 
-// checkRuntime returns an error unless a runtime runs all containers of the host, and at least these pods.
-func (m *subject) checkRuntime(ctx context.Context, want runtimeName, pods int) error {
+// checkRuntime returns an error unless crun runs all containers of the host, and at least these pods.
+func (m *subject) checkRuntime(ctx context.Context, pods int) error {
 	found, err := m.host.CountContainers(ctx)
 	if err != nil {
 		return err
 	}
-	return want.check(found, pods)
+	return checkOnlyCrun(found, pods)
 }
 
-func (r runtimeName) check(found hosts.Containers, pods int) error {
-	wanted, other := found.Runc, found.Crun
-	if r == crun {
-		wanted, other = other, wanted
-	}
-	if wanted < pods || other > 0 {
-		return fmt.Errorf("%s must run all %d pods, but runc runs %d containers and crun runs %d", r, pods, found.Runc, found.Crun)
+func checkOnlyCrun(found hosts.Containers, pods int) error {
+	if found.Crun < pods || found.Runc > 0 {
+		return fmt.Errorf("crun must run all %d pods, but runc runs %d containers and crun runs %d", pods, found.Runc, found.Crun)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 const rebootPods = 20
 
 // readReboot measures the first start of a server, and then its reboot with a site.
-func (m *subject) readReboot(ctx context.Context, runtime runtimeName) ([]reading, error) {
+func (m *subject) readReboot(ctx context.Context) ([]reading, error) {
 	if err := m.start(ctx, 0); err != nil {
 		return nil, err
 	}
@@ -21,7 +21,7 @@ func (m *subject) readReboot(ctx context.Context, runtime runtimeName) ([]readin
 	if err != nil {
 		return nil, err
 	}
-	if err := m.checkRuntime(ctx, runtime, rebootPods); err != nil {
+	if err := m.checkRuntime(ctx, rebootPods); err != nil {
 		return nil, err
 	}
 	if err := pause(ctx, m.settle/12); err != nil {
@@ -42,7 +42,7 @@ func (m *subject) readReboot(ctx context.Context, runtime runtimeName) ([]readin
 		{"shutdown with 20 pods, s", down},
 		{"boot to site with 20 pods, s", up},
 		{"boot until all 20 pods run, s", up + rest},
-	}, m.checkRuntime(ctx, runtime, rebootPods)
+	}, m.checkRuntime(ctx, rebootPods)
 }
 
 // prepareReboot enables the unit, and deploys a site whose pods end at SIGTERM. It returns a check that the

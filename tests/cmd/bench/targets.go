@@ -13,14 +13,6 @@ import (
 // rounds is the number of runs of which a figure is the median.
 const rounds = 3
 
-// runtimeName is the runtime that a new installation without settings must use.
-type runtimeName string
-
-const (
-	runc runtimeName = "runc"
-	crun runtimeName = "crun" // is installed on the host before the first start
-)
-
 // reading is one figure of one run.
 type reading struct {
 	row   string
@@ -28,85 +20,81 @@ type reading struct {
 }
 
 // targetRun measures a new server once. It returns the same rows each time.
-type targetRun func(*subject, context.Context, runtimeName) ([]reading, error)
+type targetRun func(*subject, context.Context) ([]reading, error)
 
-// Runs are the figures of one row, for this build and for the earlier release.
+// Runs are the figures of one row, for this build and for what it is compared with.
 type Runs struct {
-	Row     string      `json:"row"`
-	Runtime runtimeName `json:"runtime"` // of this build; the release always uses runc
-	Kelp    []float64   `json:"kelp"`
-	Release []float64   `json:"release"`
+	Row     string    `json:"row"`
+	Against string    `json:"against"`
+	Kelp    []float64 `json:"kelp"`
+	Other   []float64 `json:"other"`
 }
 
-func (b *bench) targetReboot(ctx context.Context, report *Report) (err error) {
-	report.RebootTargets, err = b.alternate(ctx, report.Release, (*subject).readReboot, crun, runc)
+// Targets are the rows of each part of the table.
+type Targets struct {
+	Reboot []Runs `json:"reboot,omitempty"`
+	Idle   []Runs `json:"idle,omitempty"`
+	Daily  []Runs `json:"daily,omitempty"`
+	Backup []Runs `json:"backup,omitempty"`
+}
+
+func (b *bench) targetReboot(ctx context.Context, report *Report) error {
+	return b.alternate(ctx, report, &report.Targets.Reboot, (*subject).readReboot)
+}
+
+func (b *bench) targetIdle(ctx context.Context, report *Report) error {
+	return b.alternate(ctx, report, &report.Targets.Idle, (*subject).readIdle)
+}
+
+func (b *bench) targetDaily(ctx context.Context, report *Report) error {
+	return b.alternate(ctx, report, &report.Targets.Daily, (*subject).readDaily)
+}
+
+// alternate runs this build and then the release, several times, so that a change of the machine's speed affects both.
+func (b *bench) alternate(ctx context.Context, report *Report, rows *[]Runs, read targetRun) error {
+	earlier, err := b.withRelease(ctx, report.Release)
 	if err != nil {
 		return err
 	}
-	return report.publishTargets()
-}
-
-func (b *bench) targetIdle(ctx context.Context, report *Report) (err error) {
-	report.IdleTargets, err = b.alternate(ctx, report.Release, (*subject).readIdle, crun)
-	if err != nil {
-		return err
-	}
-	return report.publishTargets()
-}
-
-// alternate runs this build with each runtime and then the release, several times, so that a change of the
-// machine's speed affects all. All runtimes are compared with the same runs of the release.
-func (b *bench) alternate(ctx context.Context, release string, read targetRun, runtimes ...runtimeName) ([]Runs, error) {
-	earlier, err := b.withRelease(ctx, release)
-	if err != nil {
-		return nil, err
-	}
-	var rows []Runs
+	*rows = nil
 	for range rounds {
-		now := make([][]reading, len(runtimes))
-		for i, runtime := range runtimes {
-			if now[i], err = b.readNewServer(ctx, read, runtime); err != nil {
-				return nil, fmt.Errorf("this build with %s: %w", runtime, err)
-			}
-		}
-		then, err := earlier.readNewServer(ctx, read, runc)
+		now, err := b.readNewServer(ctx, read)
 		if err != nil {
-			return nil, fmt.Errorf("release %s: %w", release, err)
+			return fmt.Errorf("this build: %w", err)
 		}
-		rows = withRound(rows, runtimes, now, then)
-		fmt.Fprintln(os.Stderr, targetsTable(release, rows))
+		then, err := earlier.readNewServer(ctx, read)
+		if err != nil {
+			return fmt.Errorf("release %s: %w", report.Release, err)
+		}
+		*rows = withRound(*rows, report.Release, now, then)
+		fmt.Fprintln(os.Stderr, targetsTable(*rows))
 	}
-	return rows, nil
+	return report.publishTargets()
 }
 
-// withRound adds the readings of one round to the rows. now contains those of each runtime.
-func withRound(rows []Runs, runtimes []runtimeName, now [][]reading, then []reading) []Runs {
-	next := 0
-	for row, ofRelease := range then {
-		for i, runtime := range runtimes {
-			if next == len(rows) {
-				rows = append(rows, Runs{Row: ofRelease.row, Runtime: runtime})
-			}
-			rows[next].Kelp = append(rows[next].Kelp, now[i][row].value)
-			rows[next].Release = append(rows[next].Release, ofRelease.value)
-			next++
+// withRound adds the readings of one round to the rows.
+func withRound(rows []Runs, against string, now, other []reading) []Runs {
+	for i, r := range now {
+		if i == len(rows) {
+			rows = append(rows, Runs{Row: r.row, Against: against})
 		}
+		rows[i].Kelp = append(rows[i].Kelp, r.value)
+		rows[i].Other = append(rows[i].Other, other[i].value)
 	}
 	return rows
 }
 
-func (b *bench) readNewServer(ctx context.Context, read targetRun, runtime runtimeName) (list []reading, err error) {
+// readNewServer installs crun before the first start, so that each build uses it.
+func (b *bench) readNewServer(ctx context.Context, read targetRun) (list []reading, err error) {
 	err = b.on(ctx, hosts.Spec{Name: "target"}, "", func(m *subject) (err error) {
-		if runtime == crun {
-			if err := m.host.InstallCrun(ctx); err != nil {
-				return err
-			}
+		if err := m.host.InstallCrun(ctx); err != nil {
+			return err
 		}
 		// The first sync of kelp must not wait for the files of the installation.
 		if _, err := m.host.Shell(ctx, flushDisk); err != nil {
 			return err
 		}
-		list, err = read(m, ctx, runtime)
+		list, err = read(m, ctx)
 		return err
 	})
 	return list, err
@@ -118,20 +106,21 @@ func withRange(values []float64) string {
 	return fmt.Sprintf("%.1f (%.1f to %.1f)", medianOf(values), slices.Min(values), slices.Max(values))
 }
 
-func targetsTable(release string, rows []Runs) string {
+func targetsTable(rows []Runs) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "| median (range) | runtime | kelp | %s with runc | ratio |\n|---|---|---|---|---|\n", release)
+	text.WriteString("| median (range) | kelp | against | its figure | ratio |\n|---|---|---|---|---|\n")
 	for _, row := range rows {
-		ratio := medianOf(row.Kelp) / medianOf(row.Release)
-		fmt.Fprintf(&text, "| %s | %s | %s | %s | %.2f |\n", row.Row, row.Runtime, withRange(row.Kelp), withRange(row.Release), ratio)
+		ratio := medianOf(row.Kelp) / medianOf(row.Other)
+		fmt.Fprintf(&text, "| %s | %s | %s | %s | %.2f |\n", row.Row, withRange(row.Kelp), row.Against, withRange(row.Other), ratio)
 	}
 	return text.String()
 }
 
-// publishTargets publishes the table when both of its parts were measured.
+// publishTargets publishes the table when all its parts were measured.
 func (r Report) publishTargets() error {
-	if len(r.RebootTargets) == 0 || len(r.IdleTargets) == 0 {
+	all := [][]Runs{r.Targets.Reboot, r.Targets.Idle, r.Targets.Daily, r.Targets.Backup}
+	if slices.ContainsFunc(all, func(rows []Runs) bool { return len(rows) == 0 }) {
 		return nil
 	}
-	return r.publish("targets", targetsTable(r.Release, slices.Concat(r.RebootTargets, r.IdleTargets)))
+	return r.publish("targets", targetsTable(slices.Concat(all...)))
 }

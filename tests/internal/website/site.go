@@ -15,6 +15,10 @@ type Site struct {
 	Address  string // of its Service, which then has the type LoadBalancer
 	// NoPreStop ends its pods at once, without time for other nodes to notice.
 	NoPreStop bool
+	// Claim mounts a claim with the name of the site.
+	Claim bool
+	// NoProbe makes its pods ready as soon as they run.
+	NoProbe bool
 }
 
 // page returns what the site responds with.
@@ -30,6 +34,11 @@ func Manifests(image string, sites ...Site) string {
 }
 
 var manifests = template.Must(template.New("").Parse(`{{range .Sites}}
+{{if .Claim}}---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: {{.Name}}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}{{end}}
 ---
 apiVersion: apps/v1
 kind: {{if .Replicas}}Deployment{{else}}DaemonSet{{end}}
@@ -44,15 +53,17 @@ spec:
         nodeAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
           - {weight: 100, preference: {matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [{{.}}]}]}}{{end}}
+      {{if .Claim}}volumes: [{name: data, persistentVolumeClaim: {claimName: {{.Name}}}}]{{end}}
       containers:
       - name: web
         image: {{$.Image}}
         imagePullPolicy: Never
         command: [web, site, {{.Name}}]
+        {{if .Claim}}volumeMounts: [{name: data, mountPath: /data}]{{end}}
         env:
         - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
         - {name: BACKEND, value: "{{with .Backend}}http://{{.}}/{{end}}"}
-        readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10}
+        {{if not .NoProbe}}readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10}{{end}}
         {{if not .NoPreStop}}lifecycle: {preStop: {sleep: {seconds: 2}}}{{end}}
 ---
 apiVersion: v1
