@@ -1,6 +1,7 @@
 package controlplane_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"encoding/pem"
@@ -100,5 +101,9 @@ func nothingOutlivesItsNamespace(t testing.TB, p *plane, cfg config.Config) {
 	clients.Wait()
 	if left := must(objects.List(p.ctx, metav1.ListOptions{}))(t).Items; len(left) > 0 {
 		t.Errorf("%d objects have stayed behind, such as %s", len(left), left[0].Name)
+	}
+	// A second deleter would also empty the next namespace with this name.
+	if metrics := must(client.Discovery().RESTClient().Get().AbsPath("/metrics").DoRaw(p.ctx))(t); bytes.Contains(metrics, []byte(`workqueue_adds_total{name="namespace"}`)) {
+		t.Error("upstream's namespace controller runs, too")
 	}
 }

@@ -114,11 +114,11 @@ func (c *ControllerManager) Run(ctx context.Context) error {
 	}
 	defer configz.Delete(app.ConfigzName)
 	group, running := errgroup.WithContext(ctx)
-	if takePolicyStatus(cfg) {
+	if takeController(cfg, policyStatus) {
 		group.Go(func() error { return runPolicyStatus(running, cfg) })
 	}
-	if deletesNamespaces(cfg) {
-		group.Go(func() error { return hurryNamespaces(running, cfg, c.in) })
+	if takeController(cfg, names.NamespaceController) {
+		group.Go(func() error { runNamespaces(running, cfg, c.in); return nil })
 	}
 	// Upstream runs in this goroutine, so that the supervisor recovers from its panics.
 	err = app.Run(running, cfg.Complete())

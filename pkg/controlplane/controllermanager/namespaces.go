@@ -5,14 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/containerd/log"
+	"golang.org/x/sync/semaphore"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/informers"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/util/workqueue"
-	generic "k8s.io/controller-manager/app"
 	"k8s.io/controller-manager/pkg/clientbuilder"
 	"k8s.io/kubernetes/cmd/kube-controller-manager/app/config"
 	"k8s.io/kubernetes/cmd/kube-controller-manager/names"
@@ -30,102 +32,139 @@ const (
 	pauseOfServers   = 5 * time.Second
 )
 
-// remainsTimeout is how long a pass waits for pods or claims to go. Upstream's controller then continues alone.
-const remainsTimeout = 2 * time.Minute
+// The longest pauses between two passes are those of upstream.
+const (
+	remainsPause = 8 * time.Second
+	failurePause = time.Minute
+)
 
-func deletesNamespaces(cfg *config.Config) bool {
-	return generic.IsControllerEnabled(names.NamespaceController, nil, cfg.ComponentConfig.Generic.Controllers)
-}
-
-// hurryNamespaces runs upstream's deleter for a terminating namespace after a pause, when its pods are gone, and when
-// its claims are gone. Upstream's controller also runs, and deletes whatever takes longer or fails here.
+// runNamespaces replaces upstream's namespace controller, and runs its deleter: after a first pause, when the pods are
+// gone, and when the claims are gone. A namespace must never have two passes at once. The deleter knows only its name,
+// so the slower pass would empty the next namespace with that name.
 //
 // Upstream (Kubernetes 1.37) pauses for 5 s before each pass. Remove it when upstream pauses only once.
 // TestControlPlane deletes namespaces while objects are created in them.
-func hurryNamespaces(ctx context.Context, cfg *config.Config, in Inputs) error {
+func runNamespaces(ctx context.Context, cfg *config.Config, in Inputs) {
 	pause := pauseOfServers
 	if in.Single {
 		pause = pauseOfOneServer
 	}
 	queue := workqueue.NewTypedDelayingQueue[string]()
+	context.AfterFunc(ctx, queue.ShutDown)
 	factory := informers.NewSharedInformerFactory(cfg.Client, 0)
 	var watches kubewatch.Group
 	defer watches.Stop()
 	kubewatch.OnChange(&watches, factory.Core().V1().Namespaces().Informer(), func(before, after *corev1.Namespace) {
-		if before != nil && after != nil && before.DeletionTimestamp == nil && after.DeletionTimestamp != nil {
+		if isTerminating(after) && (!isTerminating(before) || before.UID != after.UID) {
 			queue.AddAfter(after.Name, pause)
 		}
 	})
 	watches.Start(ctx, factory)
-	d := namespaceDeleter{accounts: serviceAccounts(cfg), creations: cmp.Or(in.Creations, &creations.Counter{})}
-	kubewatch.Work(ctx, queue, int(cfg.ComponentConfig.NamespaceController.ConcurrentNamespaceSyncs), func(ctx context.Context, name string) {
-		if err := d.delete(ctx, name); err != nil {
-			log.G(ctx).WithError(err).WithField("name", name).Debug("left namespace to its controller")
-		}
-	})
-	return nil
+	d := namespaceDeleter{
+		accounts: serviceAccounts(cfg), creations: cmp.Or(in.Creations, &creations.Counter{}),
+		passes: semaphore.NewWeighted(int64(cfg.ComponentConfig.NamespaceController.ConcurrentNamespaceSyncs)),
+	}
+	var deletions sync.WaitGroup
+	defer deletions.Wait()
+	for name, ended := queue.Get(); !ended; name, ended = queue.Get() {
+		deletions.Go(func() {
+			defer queue.Done(name)
+			d.delete(ctx, name)
+		})
+	}
 }
+
+func isTerminating(n *corev1.Namespace) bool { return n != nil && n.DeletionTimestamp != nil }
 
 type namespaceDeleter struct {
 	accounts  clientbuilder.ControllerClientBuilder
 	creations *creations.Counter
+	passes    *semaphore.Weighted
 }
 
-func (d namespaceDeleter) delete(ctx context.Context, name string) (err error) {
+// delete repeats passes until a namespace is empty or ctx ends.
+func (d namespaceDeleter) delete(ctx context.Context, name string) {
+	var clients kubeclient.Set
+	for pause, logged := poll.Interval, ""; ; {
+		err := d.pass(ctx, &clients, name)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if clients.Metadata != nil && awaitLeaving(ctx, clients.Metadata, name) {
+			continue
+		}
+		longest := remainsPause
+		if _, remains := errors.AsType[*deletion.ResourcesRemainingError](err); !remains {
+			longest = failurePause
+			if pause > time.Second && err.Error() != logged { // a pod that has just gone also causes an error
+				logged = err.Error()
+				log.G(ctx).WithError(err).WithField("name", name).Warn("failed to delete namespace, retrying")
+			}
+		}
+		poll.Pause(ctx, pause)
+		pause = min(2*pause, longest)
+	}
+}
+
+// pass creates the clients unless they exist, and deletes what it can.
+func (d namespaceDeleter) pass(ctx context.Context, clients *kubeclient.Set, name string) (err error) {
 	defer func() {
 		if failure := recover(); failure != nil {
 			err = fmt.Errorf("panic: %v", failure)
 		}
 	}()
-	account, err := d.accounts.Config(names.NamespaceController)
-	if err != nil {
+	for ctx.Err() == nil && d.creations.IsPending(name) {
+		poll.Pause(ctx, poll.Interval)
+	}
+	if err := d.passes.Acquire(ctx, 1); err != nil {
 		return err
 	}
-	account.QPS = -1 // a pass has a request for each kind
-	clients, err := kubeclient.For(account)
-	if err != nil {
-		return err
-	}
-	deleter, err := newDeleter(ctx, clients)
-	if err != nil {
-		return err
-	}
-	for _, awaited := range []string{"", "pods", "persistentvolumeclaims"} {
-		if err := poll.Until(ctx, remainsTimeout, func(ctx context.Context) error { return d.checkGone(ctx, clients, name, awaited) }); err != nil {
+	defer d.passes.Release(1)
+	if clients.Kube == nil {
+		account, err := d.accounts.Config(names.NamespaceController)
+		if err != nil {
 			return err
 		}
-		if err = deleter.Delete(ctx, name); err == nil {
-			return nil
+		account.QPS = -1 // a pass has requests for each kind
+		if *clients, err = kubeclient.For(account); err != nil {
+			return err
 		}
 	}
-	return err
+	deleter, err := newDeleter(ctx, *clients)
+	if err != nil {
+		return err
+	}
+	return deleter.Delete(ctx, name)
 }
 
-// checkGone returns an error while a namespace can still get an object, or has one of a resource, which can be "".
-func (d namespaceDeleter) checkGone(ctx context.Context, clients kubeclient.Set, name, resource string) error {
-	if d.creations.IsPending(name) {
-		return errors.New("an object is being created")
+// awaitLeaving waits for a limited time until the terminating pods of a namespace are gone, or else its terminating
+// claims. It returns false if there are none.
+func awaitLeaving(ctx context.Context, client metadata.Interface, namespace string) bool {
+	for _, resource := range []string{"pods", "persistentvolumeclaims"} {
+		objects := client.Resource(corev1.SchemeGroupVersion.WithResource(resource)).Namespace(namespace)
+		checkGone := func(ctx context.Context) error {
+			list, err := objects.List(ctx, metav1.ListOptions{Limit: 1})
+			if err == nil && len(list.Items) > 0 && list.Items[0].DeletionTimestamp != nil {
+				return errors.New("one is terminating")
+			}
+			return nil // the next pass reports an error
+		}
+		if checkGone(ctx) != nil {
+			_ = poll.Until(ctx, remainsPause, checkGone) // a pass follows in any case
+			return true
+		}
 	}
-	if resource == "" {
-		return nil
-	}
-	list, err := clients.Metadata.Resource(corev1.SchemeGroupVersion.WithResource(resource)).Namespace(name).List(ctx, metav1.ListOptions{Limit: 1})
-	if err == nil && len(list.Items) > 0 {
-		return errors.New("it has " + resource)
-	}
-	return err
+	return false
 }
 
-// newDeleter discovers the kinds for upstream's constructor, which would end the process if it found none.
+// newDeleter returns a deleter for one pass. It discovers the kinds first, because upstream's constructor would end the
+// process if it found none.
 func newDeleter(ctx context.Context, clients kubeclient.Set) (deletion.NamespacedResourcesDeleterInterface, error) {
 	kinds, err := clients.Kube.Discovery().ServerPreferredNamespacedResources()
 	if len(kinds) == 0 {
 		return nil, errors.Join(errors.New("discovered no kinds"), err)
 	}
-	discover := func() ([]*metav1.APIResourceList, error) { return kinds, nil }
 	core := clients.Kube.CoreV1()
-	deleter := deletion.NewNamespacedResourcesDeleter(ctx, core.Namespaces(), clients.Metadata, core,
-		func() ([]*metav1.APIResourceList, error) { return discover() }, corev1.FinalizerKubernetes)
-	discover = clients.Kube.Discovery().ServerPreferredNamespacedResources // each pass must know of all kinds, and of errors
-	return deleter, nil
+	discovered := func() ([]*metav1.APIResourceList, error) { return kinds, err } // with an error, the namespace stays
+	return deletion.NewNamespacedResourcesDeleter(ctx, core.Namespaces(), clients.Metadata, core, discovered, corev1.FinalizerKubernetes), nil
 }

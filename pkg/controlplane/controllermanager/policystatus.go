@@ -33,12 +33,12 @@ const policyStatus = names.ValidatingAdmissionPolicyStatusController
 // policyStatusRetry is the pause after the controller has failed to get its service account.
 const policyStatusRetry = 2 * time.Second
 
-// takePolicyStatus keeps upstream from starting the controller. It returns false if the user has
+// takeController keeps upstream from starting a controller. It returns false if the user has
 // disabled it.
-func takePolicyStatus(cfg *config.Config) bool {
+func takeController(cfg *config.Config, name string) bool {
 	controllers := &cfg.ComponentConfig.Generic.Controllers
-	enabled := generic.IsControllerEnabled(policyStatus, nil, *controllers)
-	*controllers = slices.Concat([]string{"-" + policyStatus}, *controllers) // the first match counts
+	enabled := generic.IsControllerEnabled(name, nil, *controllers)
+	*controllers = slices.Concat([]string{"-" + name}, *controllers) // the first match counts
 	return enabled
 }
 
