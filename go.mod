@@ -65,6 +65,7 @@ require (
 	github.com/prometheus/procfs v0.23.0
 	github.com/quic-go/quic-go v0.63.0
 	github.com/rancher/wharfie v0.7.1
+	github.com/restic/chunker v0.4.0
 	github.com/robfig/cron/v3 v3.0.1
 	github.com/sirupsen/logrus v1.10.3
 	github.com/spf13/pflag v1.1.0

@@ -156,10 +156,6 @@ func worldIn(t *testing.T, root string, connect func() *clientv3.Client, prepare
 	pair, err := tls.LoadX509KeyPair(serving.Cert, serving.Key)
 	must(t, err)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(res http.ResponseWriter, req *http.Request) {
-		if !initQuickly(mux, documents, res, req) {
-			return
-		}
-		useCheapKey(documents, req)
 		w.mu.Lock()
 		intercept := w.intercept
 		w.mu.Unlock()

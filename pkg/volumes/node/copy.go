@@ -79,7 +79,7 @@ func (t *task) prepare(ctx context.Context, at job.Target, s *source) (pods []ho
 	}
 	s.repo.ReadAll = t.Afresh
 	if at.Create {
-		if err := s.repo.Init(ctx); err != nil {
+		if err := createRepository(ctx, s.repo); err != nil {
 			return nil, err
 		}
 		s.result.Created = true

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/client-go/kubernetes"
@@ -96,32 +97,41 @@ func (t *task) open(ctx context.Context, at job.Target) (restic.Repository, []ho
 		}
 		r.Identity = append(append(r.Identity, pem...), '\n')
 	}
-	url := server + repository.Path + at.Repository + "/" + at.Grant + "/"
-	s, err := fetchSecrets(ctx, url, r.CAFile, r.Identity)
+	r.URL = "rest:" + server + repository.Path + at.Repository + "/" + at.Grant + "/"
+	s, err := fetchSecrets(ctx, r)
 	if err != nil {
 		return r, nil, fmt.Errorf("open backups through server %s: %w", at.Location.Server, err)
 	}
-	r.URL, r.Password = "rest:"+url, s.Password
+	r.Password = s.Password
 	if disk.Check(filepath.Dir(t.Paths.VolumeCache), 0) == nil { // a node with a full disk needs its backup most
 		r.CacheDir = t.Paths.VolumeCache
 	}
 	return r, s.Pods, nil
 }
 
-func fetchSecrets(ctx context.Context, url, caFile string, identity []byte) (s repository.Secrets, err error) {
-	ca, err := os.ReadFile(caFile)
+// clientOf returns a client for the endpoint of a repository.
+func clientOf(r restic.Repository) (peer.Client, error) {
+	ca, err := os.ReadFile(r.CAFile)
 	if err != nil {
-		return s, err
+		return peer.Client{}, err
 	}
-	own, err := tls.X509KeyPair(identity, identity)
+	own, err := tls.X509KeyPair(r.Identity, r.Identity)
 	if err != nil {
-		return s, err
+		return peer.Client{}, err
 	}
 	settings, err := pki.ClientTLS(ca, own)
 	if err != nil {
+		return peer.Client{}, err
+	}
+	return peer.New(strings.TrimPrefix(r.URL, "rest:"), settings, secretsTimeout), nil
+}
+
+func fetchSecrets(ctx context.Context, r restic.Repository) (s repository.Secrets, err error) {
+	client, err := clientOf(r)
+	if err != nil {
 		return s, err
 	}
-	err = peer.New(url, settings, secretsTimeout).Call(ctx, http.MethodGet, repository.SecretsFile, nil, &s)
+	err = client.Call(ctx, http.MethodGet, repository.SecretsFile, nil, &s)
 	if errors.Is(err, peer.ErrNotFound) {
 		return s, fmt.Errorf("%w: %w", repository.ErrMissing, err)
 	}

@@ -18,12 +18,6 @@ var validID = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
 // ValidID reports whether text is the ID of a snapshot, or its short form.
 func ValidID(text string) bool { return validID.MatchString(text) }
 
-// Init creates the repository.
-func (r Repository) Init(ctx context.Context) error {
-	_, err := r.run(ctx, command{args: []string{"init"}})
-	return err
-}
-
 // Snapshot is the result of a backup.
 type Snapshot struct {
 	ID    string

@@ -14,8 +14,8 @@ func TestBackupOfNewSubvolumeSnapshotAddsNothing(t *testing.T) {
 	btrfstest.Mount(t, dir, 256<<20)
 	shell(t, dir, `btrfs subvolume create data; mkdir -p data/a/b first second; echo text >data/a/b/file
 		btrfs subvolume snapshot data first/data; btrfs subvolume snapshot data second/data`)
-	r := Repository{Program: restictest.Program(restictest.Shipped(t)), URL: t.TempDir(), Password: "secret", Urgent: true}
-	if err := r.Init(t.Context()); err != nil {
+	r := Repository{Program: restictest.Program(restictest.Shipped(t)), URL: t.TempDir(), Password: password, Urgent: true}
+	if err := create(r); err != nil {
 		t.Fatal(err)
 	}
 	const listPacks = "find data -type f | sort"

@@ -20,11 +20,11 @@ func TestRestoreLeavesLabelOfSELinuxAlone(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	repo := Repository{Program: restictest.Program(restictest.Shipped(t)), URL: t.TempDir(), Password: "secret"}
+	repo := Repository{Program: restictest.Program(restictest.Shipped(t)), URL: t.TempDir(), Password: password}
 	source := filepath.Join(t.TempDir(), "data")
 	target := t.TempDir()
 	check(os.Mkdir(source, 0o700))
-	check(repo.Init(t.Context()))
+	check(create(repo))
 	snapshot, err := repo.Backup(t.Context(), source)
 	check(err)
 	// On a host with SELinux, the kernel labels each new file.

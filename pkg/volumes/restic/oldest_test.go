@@ -15,14 +15,14 @@ func TestOldestAndShippedResticReadEachOther(t *testing.T) {
 	for _, creator := range []string{"oldest", "shipped"} {
 		t.Run("repository of the "+creator, func(t *testing.T) {
 			t.Parallel()
-			shipped := Repository{Program: restictest.Program(restictest.Shipped(t)), URL: t.TempDir(), Password: "secret", Urgent: true}
+			shipped := Repository{Program: restictest.Program(restictest.Shipped(t)), URL: t.TempDir(), Password: password, Urgent: true}
 			oldest := shipped
 			oldest.Program = restictest.Program(restictest.Oldest(t))
 			first := oldest
 			if creator == "shipped" {
 				first = shipped
 			}
-			if err := first.Init(t.Context()); err != nil {
+			if err := create(first); err != nil {
 				t.Fatal(err)
 			}
 			dir := t.TempDir()
