@@ -7,22 +7,21 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/kelp-project/kelp/pkg/internal/peer"
 	"github.com/kelp-project/kelp/pkg/volumes/restic"
 )
 
-// createRepository stores the first files of a repository. It refuses one that has a key, because another
-// configuration would make its backups unreadable.
+// createRepository stores the first files of a repository, unless an earlier attempt has done that.
 func createRepository(ctx context.Context, r restic.Repository) error {
 	client, err := clientOf(r)
 	if err != nil {
 		return err
 	}
-	var keys []struct{ Name string }
-	if err := client.Call(ctx, http.MethodGet, "keys/", nil, &keys); err != nil {
-		return fmt.Errorf("create repository: list keys: %w", err)
-	}
-	if len(keys) > 0 {
-		return errors.New("create repository: it exists already")
+	switch _, err := client.Read(ctx, http.MethodGet, restic.ConfigFile, nil); {
+	case err == nil: // another one would make its backups unreadable
+		return nil
+	case !errors.Is(err, peer.ErrNotFound):
+		return fmt.Errorf("create repository: %w", err)
 	}
 	files, err := restic.NewFiles(r.Password)
 	if err != nil {

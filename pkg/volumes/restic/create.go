@@ -3,6 +3,7 @@ package restic
 import (
 	"crypto/aes"
 	"crypto/cipher"
+	"crypto/hkdf"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
@@ -20,6 +21,9 @@ import (
 
 // minPassword is the length of a password from crypto/rand.Text, which has 128 random bits.
 const minPassword = 26
+
+// ConfigFile is the last file of a new repository.
+const ConfigFile = "config"
 
 // File is a file of a repository.
 type File struct {
@@ -56,7 +60,8 @@ type (
 	}
 )
 
-// NewFiles returns the files of a new repository, in the order in which to store them. The password must be random.
+// NewFiles returns the files of a new repository, in the order in which to store them. The password must be random,
+// and belong to no other repository.
 //
 // restic init chooses a key derivation that takes half a second at each later run, and needs two seconds to find it.
 // That protects a password that a person has chosen. A random one cannot be guessed at any speed.
@@ -73,7 +78,11 @@ func NewFiles(password string) ([]File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("choose polynomial: %w", err)
 	}
-	master := key(random(64))
+	// If an interrupted attempt has left a key file, that one must open the repository, too.
+	master, err := hkdf.Key(sha256.New, []byte(password), nil, "kelp restic master key", 64)
+	if err != nil {
+		return nil, fmt.Errorf("derive master key: %w", err)
+	}
 	if stored.Data, err = key(derived).seal(masterKey{master[:32], macKey{master[32:48], master[48:]}}); err != nil {
 		return nil, err
 	}
@@ -81,8 +90,8 @@ func NewFiles(password string) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	config, err := master.seal(configFile{Version: 2, ID: hex.EncodeToString(random(32)), Polynomial: polynomial})
-	return []File{{fmt.Sprintf("keys/%x", sha256.Sum256(keyText)), keyText}, {"config", config}}, err
+	config, err := key(master).seal(configFile{Version: 2, ID: hex.EncodeToString(random(32)), Polynomial: polynomial})
+	return []File{{fmt.Sprintf("keys/%x", sha256.Sum256(keyText)), keyText}, {ConfigFile, config}}, err
 }
 
 func random(length int) []byte {

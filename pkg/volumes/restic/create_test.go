@@ -30,8 +30,8 @@ func TestNewRepositoryOpensOnlyWithItsPassword(t *testing.T) {
 	t.Parallel()
 	r := Repository{Program: restictest.Program(restictest.Shipped(t)), URL: t.TempDir(), Password: rand.Text(), Urgent: true}
 	other := r
-	other.URL = t.TempDir()
-	for _, repository := range []Repository{r, other} {
+	other.URL, other.Password = t.TempDir(), rand.Text()
+	for _, repository := range []Repository{r, r, other} { // the first attempt leaves its key file
 		if err := create(repository); err != nil {
 			t.Fatal(err)
 		}
@@ -40,6 +40,10 @@ func TestNewRepositoryOpensOnlyWithItsPassword(t *testing.T) {
 	shell(t, dir, "echo text >file")
 	if err := r.Check(t.Context(), []string{mustBackUp(t, r, dir)}, "100%"); err != nil {
 		t.Error(err)
+	}
+	shell(t, r.URL, "rm $(ls -t keys/* | head -n1)")
+	if _, err := r.snapshots(t.Context(), nil); err != nil {
+		t.Errorf("with the key file of the first attempt: %v", err)
 	}
 	shell(t, other.URL, "cp "+r.URL+"/config .")
 	if _, err := other.snapshots(t.Context(), nil); err == nil {
