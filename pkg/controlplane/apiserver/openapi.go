@@ -84,7 +84,8 @@ func newOpenAPISpecs(config *genericapiserver.Config, aggregator, builtin *gener
 
 // routesOf returns the routes of some servers, which never change.
 func routesOf(servers ...*genericapiserver.GenericAPIServer) *restful.Container {
-	all, seen := restful.NewContainer(), map[string]bool{}
+	all := restful.NewContainer()
+	seen := map[string]bool{}
 	for _, server := range servers {
 		for _, service := range server.Handler.GoRestfulContainer.RegisteredWebServices() {
 			if !seen[service.RootPath()] {

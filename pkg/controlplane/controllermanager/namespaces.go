@@ -55,7 +55,11 @@ func runNamespaces(ctx context.Context, cfg *config.Config, in Inputs) {
 	var watches kubewatch.Group
 	defer watches.Stop()
 	kubewatch.OnChange(&watches, factory.Core().V1().Namespaces().Informer(), func(before, after *corev1.Namespace) {
-		if isTerminating(after) && (!isTerminating(before) || before.UID != after.UID) {
+		if !isTerminating(after) {
+			return
+		}
+		isQueued := isTerminating(before) && before.UID == after.UID
+		if !isQueued {
 			queue.AddAfter(after.Name, pause)
 		}
 	})
@@ -145,7 +149,7 @@ func awaitLeaving(ctx context.Context, client metadata.Interface, namespace stri
 		checkGone := func(ctx context.Context) error {
 			list, err := objects.List(ctx, metav1.ListOptions{Limit: 1})
 			if err == nil && len(list.Items) > 0 && list.Items[0].DeletionTimestamp != nil {
-				return errors.New("one is terminating")
+				return errors.New(resource + " are terminating")
 			}
 			return nil // the next pass reports an error
 		}
