@@ -18,7 +18,7 @@ func createRepository(ctx context.Context, r restic.Repository) error {
 		return err
 	}
 	switch _, err := client.Read(ctx, http.MethodGet, restic.ConfigFile, nil); {
-	case err == nil: // another one would make its backups unreadable
+	case err == nil: // a new configuration would make its backups unreadable
 		return nil
 	case !errors.Is(err, peer.ErrNotFound):
 		return fmt.Errorf("create repository: %w", err)

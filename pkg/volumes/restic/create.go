@@ -64,7 +64,7 @@ type (
 // and belong to no other repository.
 //
 // restic init chooses a key derivation that takes half a second at each later run, and needs two seconds to find it.
-// That protects a password that a person has chosen. A random one cannot be guessed at any speed.
+// That protects a password that a person has chosen. A random password cannot be guessed at any speed.
 func NewFiles(password string) ([]File, error) {
 	if len(password) < minPassword {
 		return nil, errors.New("the password of a repository is too short")
@@ -78,7 +78,7 @@ func NewFiles(password string) ([]File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("choose polynomial: %w", err)
 	}
-	// If an interrupted attempt has left a key file, that one must open the repository, too.
+	// If an interrupted attempt has left a key file, that file must open the repository, too.
 	master, err := hkdf.Key(sha256.New, []byte(password), nil, "kelp restic master key", 64)
 	if err != nil {
 		return nil, fmt.Errorf("derive master key: %w", err)
