@@ -124,7 +124,7 @@ func TestToolchainHasChecksums(t *testing.T) {
 	toolchain, _, _ := strings.Cut(rest, "\n")
 	for _, arch := range []string{"amd64", "arm64"} {
 		if want := "golang.org/toolchain v0.0.1-go" + toolchain + ".linux-" + arch + " h1:"; !strings.Contains(string(sums), want) {
-			t.Errorf("toolchain.sum lacks %s: see \"Release a version\" in CONTRIBUTING.md", want)
+			t.Errorf("toolchain.sum lacks %s: see \"Prepare a release\" in docs/internals/releasing.md", want)
 		}
 	}
 }
