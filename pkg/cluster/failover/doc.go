@@ -6,7 +6,8 @@
 // replaced: see WhyPodStays.
 //
 // The Spreader makes sure beforehand that one machine does not have all replicas of a Deployment. It undoes
-// a move whose new pod does not start.
+// a move whose new pod does not start, and taints that node for some seconds, so that the replacement starts
+// elsewhere. If the scheduler puts a pod back, it tries again only after another node has become ready.
 //
 // The Controller stores nothing. It reports the Node's condition as the node controller would later, and
 // the kubelet reverts that when it returns.

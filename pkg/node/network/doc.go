@@ -12,4 +12,8 @@
 //
 // Upstream's limits: flannel's subnet manager reads the node's name from the environment and its
 // configuration from a file, and flannel applies rules and leases only once.
+//
+// The table kelp_strangers closes the pod network to other machines. It knows a node by the addresses of
+// its Node, and with VXLAN also by the random hardware address of flannel.1, because a router can change
+// the source of its packets.
 package network

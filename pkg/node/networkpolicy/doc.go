@@ -10,6 +10,8 @@
 // one transaction. The whole table is replaced at the start, after another program has
 // removed it, and when the kernel refuses a difference. It stays when kelp stops.
 //
-// admission.go lets a pod's containers start only when its rules are in place. counting.go
-// adds the rules with which the kernel counts what it rejects.
+// admission.go lets a pod's containers start only when its rules are in place. Without a
+// server, a static pod starts if it has hostNetwork, or if its namespace had no policy when
+// the node last read them. counting.go adds the rules with which the kernel counts what it
+// rejects.
 package networkpolicy

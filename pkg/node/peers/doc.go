@@ -11,4 +11,8 @@
 // A probe is an ICMP echo request. If those get no answer, it is also a TCP connection. Probes are sent in
 // rounds of a limited size, so a large cluster takes longer to notice. Those for a machine say which nodes
 // the sender avoids. From that, a node learns whether a fault is its own: see Standing.
+//
+// A pod counts as reachable if a network policy protects it, or a firewall rejects the probe as
+// "administratively prohibited". With another CNI plugin or policy engine, only a pod in the node's pod
+// CIDR that has answered before counts.
 package peers
