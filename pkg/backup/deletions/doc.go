@@ -7,4 +7,9 @@
 //
 // The files are in a directory of their own, which the schedule, the uploads and the retention of the cluster's
 // snapshots do not read. Commands list, read and delete them through a Client.
+//
+// A new burst begins when an object is deleted that was created or changed after the current burst began. After a
+// restart, the Recorder reads the missed revisions from the datastore. Beyond the limit of the size, the snapshots of
+// claims that were less than a day old go first, and those for whose data a claim waits go last. No snapshot expires
+// while a node does not list its trash.
 package deletions

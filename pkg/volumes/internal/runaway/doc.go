@@ -8,4 +8,7 @@
 // the level at which kelp deletes backups and the trash. A slow one passes that level, so these copies go first.
 //
 // The guard deletes nothing. Those who do read the disk.Pressure that it publishes.
+//
+// An init container or the container of a Job is killed without a grace period, so that it does not count as
+// complete. Containers that only read the volume keep running.
 package runaway
