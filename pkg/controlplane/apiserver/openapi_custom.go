@@ -70,6 +70,7 @@ func (s *customSpecs) serveV2(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
+	expectVersion2()
 	all := encodedV2{Paths: map[string]json.RawMessage{}}
 	hash, err := s.index.visit(r.Context(), list, func(d *apiextensionsv1.CustomResourceDefinition, version string) {
 		logOmission(r.Context(), d, all.add(d, version))

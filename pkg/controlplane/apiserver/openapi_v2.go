@@ -13,6 +13,8 @@ import (
 	"k8s.io/apiserver/pkg/server/routes"
 	"k8s.io/apiserver/pkg/util/responsewriter"
 	"k8s.io/kube-openapi/pkg/common"
+
+	"github.com/kelp-project/kelp/pkg/process"
 )
 
 // protobufV2 is the media type in which kubectl requests version 2.
@@ -68,6 +70,10 @@ func (s *specV2) mergeEmpty(mediaType string) {
 	_ = serveDirectly(s.aggregator, responsewriter.NewInMemoryResponseWriter(), request) // at worst, the spec stays in memory
 }
 
+// expectVersion2 must be called before a part is generated. Upstream's builder and aggregator allocate about ten times
+// as much as they keep, within a second. The collector would take that for load, and let the heap double.
+func expectVersion2() { process.ExpectLastingData() }
+
 // generatedV2 returns a handler that generates the spec for each request, unless the client has it.
 func generatedV2(container *restful.Container, config *common.Config) http.Handler {
 	var etag atomic.Value // the spec never changes
@@ -76,6 +82,7 @@ func generatedV2(container *restful.Container, config *common.Config) http.Handl
 			w.WriteHeader(http.StatusNotModified)
 			return
 		}
+		expectVersion2()
 		spec, own := mux.NewPathRecorderMux("openapi-v2"), *config // upstream writes defaults to it
 		routes.OpenAPI{Config: &own}.InstallV2(container, spec)
 		spec.ServeHTTP(w, r)
