@@ -61,8 +61,17 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	defer context.AfterFunc(api.Context, cancel)()
 	timerslack.CountRequest()
+	if startsApplication(r) {
+		timerslack.ExpectWork()
+	}
 	skipLocalCompression(r)
 	api.Handler.ServeHTTP(w, r.WithContext(ctx))
+}
+
+// startsApplication reports whether a request creates a pod or a claim.
+func startsApplication(r *http.Request) bool {
+	isPodOrClaim := strings.HasSuffix(r.URL.Path, "/pods") || strings.HasSuffix(r.URL.Path, "/persistentvolumeclaims")
+	return r.Method == http.MethodPost && isPodOrClaim
 }
 
 // waitAPI returns the API server. It waits up to apiTimeout for its start.

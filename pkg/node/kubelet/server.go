@@ -24,6 +24,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/nodewatch"
 	"github.com/kelp-project/kelp/pkg/node/podlogs"
 	"github.com/kelp-project/kelp/pkg/node/shutdown"
+	"github.com/kelp-project/kelp/pkg/process/timerslack"
 )
 
 // Server returns the complete options for upstream's Run, and the configuration with the drop-ins.
@@ -124,6 +125,7 @@ func (k *Kubelet) run(ctx context.Context, server *options.KubeletServer, volume
 	deps.Options = append(deps.Options, func(created *upstream.Kubelet) {
 		k.running.Store(created)
 		volumeWriters.pods, volumeWriters.runtime = created, deps.RemoteRuntimeService
+		created.AddPodSyncHandler(awaitedPods(timerslack.ExpectWork))
 		k.KeptLogs.Attach(podlogs.Kubelet{LogDir: server.PodLogsDir, Pods: created.GetPods})
 	})
 	deps.OSInterface = keepLogs(ctx, deps.OSInterface, k.KeptLogs)

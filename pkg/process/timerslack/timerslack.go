@@ -27,6 +27,8 @@ const (
 	loadPeriod = time.Second
 	// childPeriod replaces it after the start of a child. An idle node starts some each minute.
 	childPeriod = 300 * time.Millisecond
+	// workTime outlasts the second after which the scheduler checks a new claim.
+	workTime = 2 * time.Second
 	// restoreTimeout is how long children wait while the slack cannot be taken back.
 	restoreTimeout = 10 * time.Second
 )
@@ -34,6 +36,7 @@ const (
 var (
 	requests atomic.Uint64
 	lastSlot atomic.Int64 // of a request
+	workEnd  atomic.Pointer[time.Time]
 )
 
 // CountRequest records a request to this process. Timers are precise while there are many.
@@ -43,6 +46,14 @@ func CountRequest() {
 	if previous := lastSlot.Swap(slot); previous != slot {
 		requests.Add(1)
 	}
+}
+
+// ExpectWork makes the timers precise for workTime. It is for work that a user waits for, and that consists of pauses.
+func ExpectWork() { workEnd.Store(new(time.Now().Add(workTime))) }
+
+func isWorkExpected() bool {
+	end := workEnd.Load()
+	return end != nil && time.Now().Before(*end)
 }
 
 // Merger merges timers whenever the process is idle.
@@ -89,7 +100,7 @@ func follow(ctx context.Context, precise time.Duration) error {
 		before := readLoad()
 		poll.Pause(ctx, period)
 		period = loadPeriod
-		if readLoad().busySince(before) {
+		if readLoad().busySince(before) || isWorkExpected() {
 			continue
 		}
 		if err := withSlack(ctx, precise, wait); err != nil {
@@ -119,10 +130,10 @@ func restore(ctx context.Context, precise time.Duration) error {
 	return nil
 }
 
-// awaitWork returns when the process wants to start a child or is busy, or when ctx is done.
+// awaitWork returns when the process wants to start a child, is busy or expects work, or when ctx is done.
 func awaitWork(ctx context.Context) {
 	before := readLoad()
-	for ctx.Err() == nil && !childWaits() {
+	for ctx.Err() == nil && !childWaits() && !isWorkExpected() {
 		poll.Pause(ctx, poll.Interval)
 		if time.Since(before.at) < loadPeriod && requests.Load()-before.requests < busyRequests {
 			continue

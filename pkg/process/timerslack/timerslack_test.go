@@ -59,6 +59,27 @@ func TestNoChildInheritsTheSlack(t *testing.T) {
 	awaitSlack(t, precise)
 }
 
+func TestExpectedWorkHasPreciseTimers(t *testing.T) {
+	need.Privileges(t)
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go func() { _ = Merger{}.Run(ctx) }() // the slack shows its result
+		check := func(pause time.Duration, isMerged bool) {
+			t.Helper()
+			poll.Pause(ctx, pause)
+			if slack, err := ownSlack(); err != nil || (slack == idleSlack) != isMerged {
+				t.Errorf("after %s more, the slack is %s: %v", pause, slack, err)
+			}
+		}
+		check(5*loadPeriod, true)
+		ExpectWork()
+		defer workEnd.Store(nil) // it has the time of this bubble
+		check(workTime-poll.Interval, false)
+		check(5*loadPeriod, true)
+	})
+}
+
 func TestDisabledMergerLeavesTimersPrecise(t *testing.T) {
 	need.Privileges(t)
 	for _, disabled := range []bool{true, false} {

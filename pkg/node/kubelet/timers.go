@@ -1,0 +1,18 @@
+package kubelet
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/kubernetes/pkg/kubelet/lifecycle"
+)
+
+// awaitedPods is called for each pod that starts or stops. The kubelet then passes several loops of 100 ms, while the
+// process looks idle. If their timers are late, the volumes miss a check, and the pod waits 300 ms for the next.
+type awaitedPods func()
+
+// ShouldEvict implements lifecycle.PodSyncHandler, which the kubelet calls before it works on a pod.
+func (expectWork awaitedPods) ShouldEvict(pod *corev1.Pod) lifecycle.ShouldEvictResponse {
+	if pod.Status.Phase == corev1.PodPending || pod.DeletionTimestamp != nil {
+		expectWork()
+	}
+	return lifecycle.ShouldEvictResponse{}
+}
