@@ -34,13 +34,15 @@ check-hosts: ## say whether test hosts can run on this machine
 	@scripts/check-hosts
 	@$(if $(filter $@,$(MAKECMDGOALS)),echo "test hosts can run on this machine")
 
-deps-test: ## install what make test needs, too; services are not started
+# Install what make test needs, too; services are not started.
+deps-test:
 	@scripts/deps build run test
 	@scripts/restic $$(go env GOHOSTARCH) >/dev/null
 	@scripts/old-restic >/dev/null
 	@go mod download -C scripts/modules/pebble
 
-deps-e2e: deps-test ## install what all other scenarios need, too, such as databases
+# Install what all other scenarios need, too, such as databases.
+deps-e2e: deps-test
 	@scripts/deps scenarios
 
 # The other groups of scripts/deps. They come before build, so that a missing package shows at once.
@@ -96,7 +98,8 @@ test-unit: ## run the unit tests and the rules, which need no root, no network a
 	@scripts/progress "download for the tests" go list -deps -test -f "{{/* nothing */}}" $(PACKAGES)
 	go test $(TESTFLAGS) -short -timeout=20m $(PACKAGES)
 
-test-unit-all: ## like test-unit, with the slow tests
+# Like test-unit, with the slow tests.
+test-unit-all:
 	go test $(TESTFLAGS) -timeout=30m $(PACKAGES)
 	$(if $(filter ./...,$(PKG)),CGO_ENABLED=0 go test -C scripts/modules/coredns $(TESTFLAGS) .)
 
@@ -106,14 +109,16 @@ test-race: ## run the unit tests of kelp's packages with the race detector; test
 # How long each fuzz test runs.
 FUZZTIME ?= 10s
 
-test-fuzz: ## run each fuzz test for FUZZTIME
+# Run each fuzz test for FUZZTIME.
+test-fuzz:
 	@scripts/fuzz $(FUZZTIME)
 
 # SUITE runs scenarios, each in its own process, and records their results under the name of the
 # target, or under RESULTS.
 SUITE = go run ./tests/cmd/suite -step=$(or $(RESULTS),$@) $(if $(RESUME),-resume) $(if $(REPEAT),-repeat)
 
-test-main: check-hosts deps-test build ## run the main scenarios on test hosts, as root
+# Run the main scenarios on test hosts, as root.
+test-main: check-hosts deps-test build
 	@$(SUITE) -tags=$(TAGS),e2e -short
 
 test-e2e: check-hosts deps-e2e deps-ansible deps-browser build ## run all scenarios on test hosts, as root; for one of them: E2E=name
@@ -147,7 +152,8 @@ test-year: check-hosts deps-e2e build ## rehearse a year without a login on thre
 	@export KELP_YEAR_SEED='$(SEED)' KELP_YEAR_STEPS='$(STEPS)'; \
 	$(SUITE) -tags=$(TAGS),e2e,year -run=TestYear
 
-year-calendar: deps-test deps-vm build ## move the clock of an emulated server a year forward, and back
+# Move the clock of an emulated server a year forward, and back.
+year-calendar: deps-test deps-vm build
 	@$(SUITE) -tags=$(TAGS),vm -run=TestCalendar
 
 test-sequences: deps-test ## search for a sequence of deletions and recoveries that loses data of a volume, as root; set SEED and SEEDS
@@ -157,17 +163,21 @@ test-soak: check-hosts deps-e2e build ## keep three servers busy for 45 minutes,
 	@go build -o .build/run-soak ./tests/cmd/soak
 	@exec .build/run-soak $(if $(DURATION),-duration=$(DURATION))
 
-test-hosts: check-hosts deps-e2e build ## test the test hosts, and containerd, floating addresses and volume backups without the rest of kelp, as root
+# Test the test hosts, and containerd, floating addresses and volume backups without the rest of kelp, as root.
+test-hosts: check-hosts deps-e2e build
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=10m ./tests/internal/hosts ./pkg/node ./pkg/node/floating
 	go test $(TESTFLAGS) -tags=$(TAGS),e2e -count=1 -timeout=20m -run='SIGKILL|FullDisk' ./pkg/volumes/leader
 
-test-vm: deps-test deps-vm build ## install kelp and run its container image on emulated machines with Debian 13 and cgroup v2
+# Install kelp and run its container image on emulated machines with Debian 13 and cgroup v2.
+test-vm: deps-test deps-vm build
 	@$(SUITE) -tags=$(TAGS),vm -run=VirtualMachine
 
-test-cgroup2: deps-test deps-vm build ## follow the README on an emulated machine with Debian 13, and run test hosts there with systemd's cgroup driver
+# Follow the README on an emulated machine with Debian 13, and run test hosts there with systemd's cgroup driver.
+test-cgroup2: deps-test deps-vm build
 	@$(SUITE) -tags=$(TAGS),vm -run=OrdinaryMachine
 
-test-arm64: deps-test deps-vm deps-arm64 build ## build kelp for arm64, and run a site on an emulated arm64 machine
+# Build kelp for arm64, and run a site on an emulated arm64 machine.
+test-arm64: deps-test deps-vm deps-arm64 build
 	@scripts/build-for arm64
 	@$(SUITE) -tags=$(TAGS),vm -run=ARM64
 
@@ -177,13 +187,16 @@ UPGRADES ?= TestRelease
 test-upgrades: check-hosts deps-e2e build ## build the last release, upgrade clusters of it, and start on the data of each format; for one test: UPGRADES=name
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=2h -run='$(value UPGRADES)'
 
-test-publish: check-hosts deps-e2e build ## publish the last commit as two signed releases on a local server; install, upgrade and roll back
+# Publish the last commit as two signed releases on a local server; install, upgrade and roll back.
+test-publish: check-hosts deps-e2e build
 	@$(SUITE) -tags=$(TAGS),e2e,release -run=TestPublishedReleases
 
-test-addons: check-hosts deps-e2e build ## run the real Multus, metrics-server and Traefik; Traefik needs micromamba, or TRAEFIK=path
+# Run the real Multus, metrics-server and Traefik; Traefik needs micromamba, or TRAEFIK=path.
+test-addons: check-hosts deps-e2e build
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=1h -run=TestRealAddons
 
-test-crun: check-hosts deps-e2e build ## upgrade crun under a database, and reboot its host twenty times; needs micromamba
+# Upgrade crun under a database, and reboot its host twenty times; needs micromamba.
+test-crun: check-hosts deps-e2e build
 	@$(SUITE) -tags=$(TAGS),e2e,release -limit=30m -run='TestCrunIsUpgraded|TestRebootsLeakNothing'
 
 test-debian13: check-hosts deps-test deps-image ## run the commands of the README and make dist on a new Debian 13, with the last commit or COMMIT; to debug: KEEP=1

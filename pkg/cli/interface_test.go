@@ -11,7 +11,7 @@ import (
 )
 
 const interfaceHeader = `# What kelp offers to programs, derived from the code. "make golden" records it. A line that disappears may
-# break a program: see docs/reference/compatibility.md.
+# break a program: see docs/reference/upgrades.md.
 `
 
 // promises is a set of lines of the interface.

@@ -16,7 +16,7 @@ import (
 // packagingCommand is for install.sh and distributors.
 func packagingCommand() *cli.Command {
 	return &cli.Command{
-		Name: "packaging", Usage: "Write service files and uninstall scripts to a directory", ArgsUsage: "DIRECTORY",
+		Name: "packaging", Hidden: true, Usage: "Write service files and uninstall scripts to a directory", ArgsUsage: "DIRECTORY",
 		Description: `The directory must exist. A file named version contains kelp's version.
 
 Examples:

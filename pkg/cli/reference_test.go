@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,28 +13,6 @@ import (
 	"github.com/kelp-project/kelp/pkg/internal/golden"
 )
 
-const referencePreface = `<!-- Generated from the help of the commands by make golden. DO NOT EDIT. -->
-# Command reference
-
-This page has the texts of ` + "`kelp COMMAND --help`" + `. Options can stand before or after arguments.
-A command exits with status 0 if it succeeds and 1 if it fails, unless its description says more.
-Commands with ` + "`[settings]`" + ` accept all [settings](settings.md) as options, and another
-configuration file with ` + "`--config FILE`, `-c` or `KELP_CONFIG`" + `.
-Commands with ` + "`[remote]`" + ` also work [without root, and on another machine](remote.md). They use
-your kubeconfig, or ` + "`--kubeconfig FILE` and `--context NAME`" + `.
-
-A line of usage can also have these options:
-
-| option | meaning |
-|---|---|
-` + "| `--namespace NAMESPACE, -n NAMESPACE` | " + namespaceMeaning + ` |
-` + "| `--output FORMAT, -o FORMAT` | One of the listed formats (default: table)" + ` |
-` + "| `--yes, -y` | " + yesMeaning + ` |
-
-| command | summary |
-|---|---|
-`
-
 const (
 	namespaceMeaning = "NAMESPACE of claims that are named without one (default: default)"
 	yesMeaning       = "Do not ask for confirmation on a terminal"
@@ -41,7 +20,7 @@ const (
 
 var outputMeaning = regexp.MustCompile(`^Output FORMAT, one of: ([a-z, ]+) \(default: "table"\)$`)
 
-// inUsage returns how the line of usage shows a flag that the preface explains, or "".
+// inUsage returns how the line of usage shows a flag that the start of the page explains, or "".
 func inUsage(f cli.Flag) string {
 	_, meaning, _ := strings.Cut(f.String(), "\t")
 	if formats := outputMeaning.FindStringSubmatch(meaning); formats != nil {
@@ -58,33 +37,35 @@ func inUsage(f cli.Flag) string {
 
 func TestCommandReferenceIsCurrent(t *testing.T) {
 	t.Parallel()
-	var index, sections strings.Builder
+	const first, last = "<!-- make golden writes this section -->\n", "<!-- end of make golden -->"
+	text, err := os.ReadFile(checkout + "/docs/reference/commands.md")
+	before, rest, _ := strings.Cut(string(text), first)
+	_, after, found := strings.Cut(rest, last)
+	if !found {
+		t.Fatalf("the page lacks its generated section: %v", err)
+	}
+	var list strings.Builder
 	commands(App().Commands, "kelp", func(line string, c *cli.Command) {
 		if c.Name == "help" {
 			return
 		}
-		heading := "###"
 		if line == "kelp "+c.Name {
-			heading = "##"
-			fmt.Fprintf(&index, "| [`%s`](#%s) | %s |\n", line, strings.ReplaceAll(line, " ", "-"), c.Usage)
+			fmt.Fprintf(&list, "\n## %s\n\n", line)
 		}
-		fmt.Fprintf(&sections, "\n%s %s\n\n%s.\n", heading, line, c.Usage)
-		writeUsage(&sections, line, c)
-		writeOptions(&sections, c)
+		isOnlyGroup := len(c.VisibleCommands()) > 0 && len(c.VisibleFlags()) == 0 && len(c.Aliases) == 0
+		if !isOnlyGroup {
+			writeUsage(&list, line, c)
+			writeOptions(&list, c)
+		}
 	})
-	page := referencePreface + index.String() + sections.String()
-	golden.Check(t, "../"+checkout+"/docs/reference/commands.md", []byte(page))
+	golden.Check(t, "../"+checkout+"/docs/reference/commands.md", []byte(before+first+list.String()+"\n"+last+after))
 }
 
+// exitStatus matches a sentence about the exit status.
+var exitStatus = regexp.MustCompile(`[A-Z][^.]*(exit status|[Ee]xits with status|gives status)[^.]*\.`)
+
 func writeUsage(b *strings.Builder, line string, c *cli.Command) {
-	if len(c.Aliases) > 0 {
-		fmt.Fprintf(b, "Alias: `%s`.\n", strings.Join(c.Aliases, "`, `"))
-	}
-	usage := line
-	if len(c.VisibleCommands()) > 0 {
-		usage += " [COMMAND]"
-	}
-	usage += " [options] "
+	usage := line + " "
 	for _, f := range c.VisibleFlags() {
 		usage += inUsage(f)
 	}
@@ -94,14 +75,18 @@ func writeUsage(b *strings.Builder, line string, c *cli.Command) {
 	if strings.Contains(c.Description, remoteHelp) {
 		usage += "[remote] "
 	}
-	usage += c.ArgsUsage
-	description := strings.Replace(c.Description, remoteHelp, "", 1)
-	fmt.Fprintf(b, "\n```text\n%s\n```\n", strings.TrimSpace(strings.TrimSpace(usage)+"\n\n"+description))
+	fmt.Fprintf(b, "- `%s`: %s.", strings.TrimSpace(usage+c.ArgsUsage), c.Usage)
+	if len(c.Aliases) > 0 {
+		fmt.Fprintf(b, " Alias: `%s`.", strings.Join(c.Aliases, "`, `"))
+	}
+	for _, sentence := range exitStatus.FindAllString(strings.ReplaceAll(c.Description, "\n", " "), -1) {
+		b.WriteString(" " + sentence)
+	}
+	b.WriteString("\n")
 }
 
-// writeOptions writes the flags of a command, without those that the preface explains.
+// writeOptions writes the flags of a command, without those that the start of the page explains.
 func writeOptions(b *strings.Builder, c *cli.Command) {
-	heading := "\n| option | meaning |\n|---|---|\n"
 	settings := flagNames(ServerFlags())
 	hasSettings := slices.Contains(flagNames(c.Flags), configFlag)
 	for _, f := range c.VisibleFlags() {
@@ -114,8 +99,7 @@ func writeOptions(b *strings.Builder, c *cli.Command) {
 		if inUsage(f) != "" {
 			continue
 		}
-		option, meaning, _ := strings.Cut(strings.ReplaceAll(f.String(), "|", `\|`), "\t")
-		fmt.Fprintf(b, "%s| `%s` | %s |\n", heading, option, meaning)
-		heading = ""
+		option, meaning, _ := strings.Cut(f.String(), "\t")
+		fmt.Fprintf(b, "  - `%s`: %s\n", option, meaning)
 	}
 }

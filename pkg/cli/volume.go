@@ -72,7 +72,7 @@ Examples:
 		}, {
 			Name: "accept", Usage: "Confirm that a claim was meant to lose its data", ArgsUsage: "CLAIM",
 			Description: `Ends the problem volume-shrank. The last full backup then expires with its snapshot, or at once if
-that is gone.
+that is gone. So do the backups that have diverged from the volume.
 
 Also ends the problem volume-recreated. A claim that waits for its former data gets an empty volume.
 That data then expires as usual, in the trash and in its backups.

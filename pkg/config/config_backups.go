@@ -41,7 +41,7 @@ type Snapshots struct {
 	// Compress snapshots with zstd.
 	Compress bool `yaml:"compress" flag:"snapshot-compress" alias:"etcd-snapshot-compress" scope:"cluster" change:"live"`
 
-	// Take scheduled snapshots on every server, not only on the leader.
+	// Take each scheduled snapshot on every server, not only on one of them.
 	EveryServer bool `yaml:"everyServer" flag:"snapshot-every-server" scope:"cluster" change:"restart"`
 
 	// Add the data of all local-path volumes to snapshots.

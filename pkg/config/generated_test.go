@@ -19,7 +19,12 @@ func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string][]byte{"zz_help.go": source, "../../docs/reference/settings.md": docgen.Reference(help)} {
+	const page = "../../docs/reference/settings.md"
+	reference, err := docgen.Reference(page, help)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string][]byte{"zz_help.go": source, page: reference} {
 		got, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

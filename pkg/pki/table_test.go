@@ -143,5 +143,5 @@ func TestDocumented(t *testing.T) {
 		names := strings.Join(append(slices.Clone(e.DNS), config.Texts(e.IPs)...), " ")
 		fmt.Fprintf(page, "| %s | %s | %s | %s | %s | %s |\n", e.Name, e.Signer, subject, e.Usage, names, e.Reload)
 	}
-	golden.Check(t, "../../../docs/reference/certificates.md", page.Bytes())
+	golden.Check(t, "../../../docs/internals/certificates.md", page.Bytes())
 }

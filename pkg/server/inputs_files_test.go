@@ -68,7 +68,7 @@ args:
   - config=$DIR/scheduler.yaml
 `
 
-// inputFiles returns a file for each kind of input that docs/reference/inputs.md lists.
+// inputFiles returns a file for each kind of input.
 func inputFiles(t *testing.T) []inputFile {
 	t.Helper()
 	chain, key, err := certutil.GenerateSelfSignedCertKey("example.test", nil, nil)

@@ -32,7 +32,7 @@ func checkSitesStayOpen(ctx context.Context, cfg config.Config) error {
 	}
 	if len(sites) > 0 {
 		text := "these sites ask for protection that kelp cannot give, and would answer with the status 503:\n  " + strings.Join(sites, "\n  ")
-		return hint.New(text, "correct or remove what is named, and upgrade again; docs/reference/annotations.md lists the checks that kelp supports")
+		return hint.New(text, "correct or remove what is named, and upgrade again; docs/reference/gateway.md#annotations-of-ingresses lists the checks that kelp supports")
 	}
 	return nil
 }

@@ -125,7 +125,7 @@ receivers: [{name: test, webhook_configs: [{url: "`+url+`"}]}]`)
 	agent.MustShell(t, "mkdir -p "+storage+"; mount -t tmpfs -o size=10m tmpfs "+storage+"; fallocate -l 9500k "+storage+"/filler")
 	agent.MustStartKelp(t)
 	s.AwaitOutput(t, "curl -s http://127.0.0.1:9093/-/ready", "OK")
-	s.RunBlock(t, "watch.md", "alert-test", nil)
+	s.RunBlock(t, "troubleshoot.md", "alert-test", nil)
 
 	s.Apply(t, fmt.Sprintf(alertFaults, missing, 0))
 	s.AwaitOutput(t, "mount -o remount,ro /backups && echo done", "done")
@@ -160,7 +160,7 @@ func checkAlertRules(t *testing.T, s, agent *scenario.Server, codes ...string) {
 	for _, code := range codes {
 		test += fmt.Sprintf("  - {expr: 'group(ALERTS{alertstate=\"firing\",code=%q})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}\n", code)
 	}
-	s.MustWriteFile(t, "/root/alerts.yml", scenario.Block(t, "prometheus.md", "alerts"))
+	s.MustWriteFile(t, "/root/alerts.yml", scenario.Block(t, "reference/metrics.md", "alerts"))
 	s.MustWriteFile(t, "/root/test.yml", test)
 	s.MustShell(t, "promtool test rules /root/test.yml")
 }

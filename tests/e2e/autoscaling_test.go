@@ -35,11 +35,11 @@ spec:
 // nodeLost is how long Kubernetes may need to notice that a node is unreachable.
 const nodeLost = 90 * time.Second
 
-// Instances of an auto-scaling group come and go, with the user data of autoscaling.md. Each has the
+// Instances of an auto-scaling group come and go, with the user data of grow.md. Each has the
 // name and address of the previous one. First a cloud controller deletes their Nodes, then kelp does.
 func TestAutoscaling(t *testing.T) {
 	scenario.NeedHosts(t, 2)
-	s := scenario.OwnServer(t, hosts.Spec{Name: "cloud-hub", IPv4Only: true}, scenario.Block(t, "autoscaling.md", "controller-server")+"node: {providerID: "+providerID("i-0")+"}\n")
+	s := scenario.OwnServer(t, hosts.Spec{Name: "cloud-hub", IPv4Only: true}, scenario.Block(t, "grow.md", "controller-server")+"node: {providerID: "+providerID("i-0")+"}\n")
 	s.MustStartKelp(t)
 	// The cloud controller may be a pod that needs DNS, so both must work before it runs.
 	s.MustShell(t, "kelp status --wait")
@@ -60,7 +60,7 @@ func TestAutoscaling(t *testing.T) {
 	userData := func(command string) string {
 		return s.MustShell(t, "cd /root\n"+command+"\ntest $(stat -c %a user-data.yaml) = 600; cat user-data.yaml")
 	}
-	withController := scenario.Block(t, "autoscaling.md", "controller-user-data")
+	withController := scenario.Block(t, "grow.md", "controller-user-data")
 	host, i := c.launch(t, instance{id: "i-1", hostname: "cloud-worker"}, userData(withController))
 	awaitInstance(t, s, i, true)
 	awaitWorkload(t, s, "")
@@ -95,7 +95,7 @@ func TestAutoscaling(t *testing.T) {
 		return err
 	})
 	i.id = "i-3"
-	_, i = c.launch(t, i, userData(scenario.Block(t, "autoscaling.md", "user-data")))
+	_, i = c.launch(t, i, userData(scenario.Block(t, "grow.md", "user-data")))
 	awaitInstance(t, s, i, false)
 	awaitWorkload(t, s, pod)
 }

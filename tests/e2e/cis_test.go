@@ -64,7 +64,7 @@ func TestHardened(t *testing.T) {
 func harden(t *testing.T, s *scenario.Server) {
 	t.Helper()
 	s.MustWriteFile(t, "/etc/systemd/system/kelp.service.d/umask.conf", "[Service]\nUMask=0077\n")
-	s.MustWriteFile(t, "/etc/sysctl.d/60-hardening.conf", scenario.Block(t, "reference/hosts.md", "sysctl"))
+	s.MustWriteFile(t, "/etc/sysctl.d/60-hardening.conf", scenario.Block(t, "reference/install.md", "sysctl"))
 	network := scenario.Placeholders{"10.0.0.0/24", hosts.Gateway + "/24"}
 	s.MustWriteFile(t, "/etc/nftables.conf", network.ReplaceIn(t, scenario.Block(t, "start.md", "nftables")))
 	s.MustShell(t, "systemctl daemon-reload; sysctl -p /etc/sysctl.d/60-hardening.conf; nft -f /etc/nftables.conf")

@@ -28,7 +28,7 @@ kelp kubectl create ingress web --rule='www.example.com/*=web:80'`)
 	tab.checkMadeUpHistories() // meanwhile, the server records
 	s.AwaitOutputWithin(t, 6*time.Minute, "kelp history www.example.com | grep -x 'now ready'", "now ready")
 
-	if out := s.RunBlock(t, "watch.md", "history", nil); !strings.Contains(out, "site www.example.com: Ingress default/web") {
+	if out := s.RunBlock(t, "troubleshoot.md", "history", nil); !strings.Contains(out, "site www.example.com: Ingress default/web") {
 		t.Errorf("the commands of the manual do not show the site:\n%s", out)
 	}
 	tab.openFile([]byte(s.MustShell(t, "cat /root/cluster.html")))

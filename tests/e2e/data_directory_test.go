@@ -46,7 +46,7 @@ func TestVolumeFollowsDataDirectory(t *testing.T) {
 	db.Query(t, s, "create table marks as select 'before' as text")
 	s.MountDisk(t, "/mnt/ssd", "8G")
 	s.MustShell(t, "mkdir -p /root/scripts; kelp packaging /root/scripts; install /root/scripts/kelp-killall.sh /usr/local/sbin")
-	s.RunBlock(t, "operate.md", "move-data", nil)
+	s.RunBlock(t, "updates.md", "move-data", nil)
 	s.AwaitOutputWithin(t, scenario.Ready, "kelp kubectl get pv -o jsonpath={..local.path} | cut -d/ -f1-5", "/mnt/ssd/kelp/storage")
 	db.Query(t, s, "insert into marks values ('after')")
 	s.MustShell(t, "rm -r "+scenario.DataDir+"/storage; kelp kubectl delete pod postgres-0")

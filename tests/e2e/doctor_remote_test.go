@@ -63,7 +63,7 @@ func TestCommandsWithKubeconfig(t *testing.T) {
 	for _, line := range []string{"node ls -o name", "token list -o json", "certs list -o name"} {
 		admin.expect(t, line, 0, s.MustShell(t, "kelp "+line))
 	}
-	expectIn(t, laptop.MustShell(t, "export KUBECONFIG=/tmp/admin\n"+scenario.Block(t, "watch.md", "remote")), node)
+	expectIn(t, laptop.MustShell(t, "export KUBECONFIG=/tmp/admin\n"+scenario.Block(t, "troubleshoot.md", "remote")), node)
 	s.MustShell(t, "KUBECONFIG=/missing kelp status --wait") // root on a server needs none
 
 	s.MustKubectl(t, "-n", "remote-own", "create", "rolebinding", "alice", "--clusterrole=view", "--user=alice")
@@ -78,7 +78,7 @@ func TestCommandsWithKubeconfig(t *testing.T) {
 	kubelet.expect(t, "status", 1, "not checked")
 	kubelet.expect(t, "token list", 1, "not allowed")
 
-	s.RunBlock(t, "watch.md", "remote-role", nil)
+	s.RunBlock(t, "troubleshoot.md", "remote-role", nil)
 	defer s.MustKubectl(t, "delete", "clusterrole,clusterrolebinding", "kelp-status")
 	s.AwaitOutput(t, "kelp kubectl auth can-i post /v1-kelp/commands/status --as alice", "yes")
 	alice.expect(t, "status --wait", 0, "SQLite")

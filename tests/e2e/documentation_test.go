@@ -94,7 +94,7 @@ func (p *pagesTest) ingress(t *testing.T) {
 func (p *pagesTest) gatewayAPI(t *testing.T) {
 	one := p.one
 	checkSite(t, one.RunBlock(t, "networking.md", "gateway-site", scenario.Placeholders{"10.0.0.1", one.Address}))
-	if out := p.runLines(t, "reference/gateway-api.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
+	if out := p.runLines(t, "reference/gateway.md", "gateway-debug", nil); !strings.Contains(out, one.Address) || !strings.Contains(out, "Programmed") {
 		t.Errorf("the commands for troubleshooting show neither the address nor the conditions of the Gateway: %s", out)
 	}
 	one.MustShell(t, hosts.KelpPath+" kubectl delete gateway/web httproute/web")
@@ -126,7 +126,7 @@ func hasImage(ctx context.Context, s *scenario.Server) error {
 func (p *pagesTest) otherPages(t *testing.T) {
 	p.one.MustWriteFile(t, "/root/my-app.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: my-app, namespace: default}\n")
 	for _, b := range []struct{ page, name string }{
-		{"applications.md", "manifests"}, {"operate.md", "packaged"}, {"reference/metrics.md", "metrics"}, {"reference/metrics.md", "top"}, {"data.md", "look"}, {"secure.md", "keys"}, {"secure.md", "disable-encryption"},
+		{"applications.md", "manifests"}, {"updates.md", "packaged"}, {"reference/metrics.md", "metrics"}, {"reference/metrics.md", "top"}, {"data.md", "look"}, {"secure.md", "keys"}, {"secure.md", "disable-encryption"},
 		{"troubleshoot.md", "first"}, {"troubleshoot.md", "start"}, {"troubleshoot.md", "api"}, {"troubleshoot.md", "nodes"},
 		{"troubleshoot.md", "pods"}, {"troubleshoot.md", "etcd"}, {"troubleshoot.md", "controllers"}, {"troubleshoot.md", "dns"},
 		{"troubleshoot.md", "bundle"}, {"secure.md", "hardened-hosts"}, {"applications.md", "https-debug"},
@@ -169,7 +169,7 @@ func (p *pagesTest) runLines(t *testing.T, page, name string, values scenario.Pl
 
 // configuration runs the commands with a different file each time.
 func (p *pagesTest) configuration(t *testing.T) {
-	for i, command := range scenario.BlockLines(t, "operate.md", "configuration") {
+	for i, command := range scenario.BlockLines(t, "updates.md", "configuration") {
 		p.one.MustWriteFile(t, "/root/new.yaml", fmt.Sprintf("node: {labels: [disk=ssd, step=s%d]}\n", i))
 		r, err := p.one.Exec(t.Context(), "", "sh", "-c", "cd /root; export EDITOR=true; "+command)
 		differs := strings.HasSuffix(command, "diff new.yaml") // then the exit status is 3
@@ -184,7 +184,7 @@ func (p *pagesTest) k3sFlags(t *testing.T) {
 	help := p.one.MustShell(t, hosts.KelpPath+" server --help")
 	for _, flag := range kelpFlags(t) {
 		if !strings.Contains(help, flag+" ") && !strings.Contains(help, flag+",") && !strings.Contains(help, flag+"\n") {
-			t.Errorf("reference/k3s.md mentions the flag %s, which kelp server does not have", flag)
+			t.Errorf("migrate.md mentions the flag %s, which kelp server does not have", flag)
 		}
 	}
 }
@@ -192,11 +192,11 @@ func (p *pagesTest) k3sFlags(t *testing.T) {
 // kelpFlags returns the flags in the second column of the page's table.
 func kelpFlags(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/reference/k3s.md")
+	text, err := os.ReadFile("../../docs/migrate.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(text), "## Flags")
+	_, table, _ := strings.Cut(string(text), "## Flags of k3s")
 	table, _, _ = strings.Cut(table, "\n## ")
 	var flags []string
 	for line := range strings.Lines(table) {

@@ -128,7 +128,7 @@ func TestGateway(t *testing.T) {
 	t.Run("disabled", func(t *testing.T) { disableGateway(t, s, site) })
 }
 
-// changedMiddleware replaces that of docs/reference/traefik.md. Its Secret does not exist at first.
+// changedMiddleware replaces that of docs/reference/gateway.md. Its Secret does not exist at first.
 const changedMiddleware = `
 apiVersion: traefik.io/v1alpha1
 kind: Middleware

@@ -54,7 +54,7 @@ func serveTLS(t *testing.T, s *scenario.Server, site *scenario.Visitor) {
 	s.MustKubectl(t, "-n", "gateway", "create", "secret", "generic", "clients", "--from-file=ca.crt=/root/shop.crt")
 	s.Apply(t, appWithTLS)
 	defer s.MustKubectlInput(t, appWithTLS, "delete", "-f", "-")
-	route := scenario.Block(t, "reference/gateway-api.md", "tlsroute")
+	route := scenario.Block(t, "reference/gateway.md", "tlsroute")
 	s.MustKubectlInput(t, route, "-n", "gateway", "apply", "-f", "-")
 	defer s.MustKubectlInput(t, route, "-n", "gateway", "delete", "-f", "-")
 

@@ -51,7 +51,7 @@ func TestRepositoryIsAppliedAndPruned(t *testing.T) {
 	s.MustWriteFile(t, "/root/loop.sh", applyAndPrune)
 	s.MustShell(t, "systemd-run --quiet --unit=git-loop sh /root/loop.sh")
 
-	class := scenario.Block(t, "git.md", "class")
+	class := scenario.Block(t, "migrate.md", "class")
 	site := strings.Replace(scenario.SiteWithVolume, "spec: {accessModes", "spec: {storageClassName: longhorn, accessModes", 1)
 	commitObjects(t, s, site+ingressOfSite)
 	s.AwaitDiagnosis(t, scenario.PodUp, "warning", "Ingress default/site waits", "cert-manager is not installed")
@@ -61,11 +61,11 @@ func TestRepositoryIsAppliedAndPruned(t *testing.T) {
 	repository := class + "\n---" + site + strings.Replace(ingressOfSite, issuerOfSite, "", 1)
 	commitObjects(t, s, repository)
 	s.AwaitNoFinding(t, "warning", "cert-manager")
-	s.AwaitOutputWithin(t, scenario.VolumesBack, "cd /root; exec >/dev/null\n"+scenario.Block(t, "git.md", "check"), "")
+	s.AwaitOutputWithin(t, scenario.VolumesBack, "cd /root; exec >/dev/null\n"+scenario.Block(t, "migrate.md", "check"), "")
 
 	s.MustShell(t, "kelp volume backup default/pages")
 	s.WriteSite(t, "damaged")
-	s.RunBlock(t, "git.md", "restore", scenario.Placeholders{"shop/data", "default/pages"})
+	s.RunBlock(t, "migrate.md", "restore", scenario.Placeholders{"shop/data", "default/pages"})
 	s.AwaitSite(t, "saved")
 	checkNoDrift(t, s)
 
@@ -79,7 +79,7 @@ func TestRepositoryIsAppliedAndPruned(t *testing.T) {
 
 	s.MustShell(t, "systemctl stop git-loop")
 	s.MustKubectl(t, "delete", "service", "site")
-	s.RunBlock(t, "git.md", "manifests", nil)
+	s.RunBlock(t, "migrate.md", "git-manifests", nil)
 	s.AwaitOutput(t, "kelp kubectl get service site -o name", "service/site")
 	s.AwaitSite(t, "newest")
 }

@@ -191,7 +191,7 @@ func TestPackagedComponentsCanBePatched(t *testing.T) {
 	s.MustKubectl(t, "-n", "kube-system", "patch", "deployment", "coredns", "-p", `{"spec": {"template": {"spec": {"priorityClassName": "system-node-critical"}}}}`)
 	const edited = "Deployment.apps kube-system/coredns has an edit by kubectl-patch that kelp will undo"
 	s.AwaitDiagnosis(t, scenario.Ready, "warning", edited, "spec.template.spec.priorityClassName", "kube-system/packaged-components")
-	s.RunBlock(t, "operate.md", "patch", nil)
+	s.RunBlock(t, "updates.md", "patch", nil)
 	s.AwaitNoFinding(t, "warning", edited)
 	await("system-node-critical")
 	s.AwaitDeployments(t, "kube-system", 1, scenario.Ready)

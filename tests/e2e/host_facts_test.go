@@ -71,7 +71,7 @@ func TestHostChanges(t *testing.T) {
 		t.Errorf("the pod forwards %q", out)
 	}
 
-	s.RunBlock(t, "reference/hosts.md", "check", nil)
+	s.RunBlock(t, "reference/install.md", "check", nil)
 
 	t.Run("DNS servers", func(t *testing.T) {
 		s.Apply(t, resolverPod)

@@ -35,7 +35,7 @@ func TestHTTPSWithDNS01(t *testing.T) {
 	s.AwaitPod(t, "websites", "app=web", scenario.Ready)
 	s.AwaitLog(t, scenario.PodUp, "failed to obtain certificate")
 
-	s.RunBlock(t, "reference/dns-01.md", "rfc2136", scenario.Placeholders{"192.0.2.53", acme.Address, "=secret", "=/root/secret"})
+	s.RunBlock(t, "reference/gateway.md", "rfc2136", scenario.Placeholders{"192.0.2.53", acme.Address, "=secret", "=/root/secret"})
 	acme.awaitWebsite(t, app, s.Address, "/root/acme.crt")
 	s.Apply(t, fmt.Sprintf(httpsSite, "second.example.com"))
 	acme.awaitWebsite(t, "second.example.com", s.Address, "/root/acme.crt")
@@ -53,7 +53,7 @@ func TestHTTPSWithDNS01(t *testing.T) {
 	})
 
 	s.MustKubectl(t, "-n", "kube-system", "patch", "secret", "dns", "-p", `{"stringData": {"key-name": "kelp"}}`)
-	s.RunBlock(t, "reference/dns-01.md", "hook", scenario.Placeholders{"192.0.2.53", acme.Address})
+	s.RunBlock(t, "reference/gateway.md", "hook", scenario.Placeholders{"192.0.2.53", acme.Address})
 	acme.awaitWebsite(t, nas, s.Address, "/root/acme.crt")
 	if got := acme.MustShell(t, "dig +short @"+acme.Address+" _acme-challenge.example.com TXT _acme-challenge."+nas+" TXT"); got != `"theirs"` {
 		t.Errorf("the TXT records are %s", got)

@@ -76,33 +76,33 @@ func TestMigrationFromK3s(t *testing.T) {
 	scenario.NeedHosts(t, 2)
 	old := scenario.OwnServer(t, scenario.SpecNamed("from-k3s"), "")
 	want := imitateK3s(t, old)
-	old.RunBlock(t, "reference/migrate.md", "export", scenario.Placeholders{"k3s kubectl", "kelp kubectl"})
-	old.RunBlock(t, "reference/migrate.md", "stop", scenario.Placeholders{"k3s-killall.sh", "cp -a " + scenario.DataDir + "/storage /var/lib/rancher/k3s/"})
+	old.RunBlock(t, "migrate.md", "export", scenario.Placeholders{"k3s kubectl", "kelp kubectl"})
+	old.RunBlock(t, "migrate.md", "stop", scenario.Placeholders{"k3s-killall.sh", "cp -a " + scenario.DataDir + "/storage /var/lib/rancher/k3s/"})
 	saved := old.MustShell(t, "tar -C /var/lib -cz from-k3s | base64")
 	scenario.Destroy(t, old)
 
 	s := scenario.OwnServer(t, scenario.SpecNamed("to-kelp"), "")
 	s.MustWriteFile(t, "/root/saved", saved)
 	s.MustShell(t, "base64 -d /root/saved | tar -C /var/lib -xz; mv /var/lib/from-k3s/storage/*_uploads /var/lib/from-k3s/storage/DIRECTORY")
-	s.RunBlock(t, "reference/migrate.md", "settings", nil)
+	s.RunBlock(t, "migrate.md", "settings", nil)
 	s.MustStartKelp(t)
 	agent := scenario.OwnHost(t, scenario.SpecNamed("to-agent"), "agent", scenario.AgentConfig(s, s.AgentToken(t)))
 	agent.MustStartKelp(t)
 	s.AwaitNode(t, agent.Name, scenario.Ready)
 
 	s.MustShell(t, `kelp migrate /var/lib/from-k3s/objects.json --dry-run; test -z "$(kelp kubectl get namespace shop --ignore-not-found)"`)
-	out := s.RunBlock(t, "reference/migrate.md", "objects", nil)
+	out := s.RunBlock(t, "migrate.md", "objects", nil)
 	t.Log(out)
 	if !strings.Contains(out, "secret/k3s-serving: it is part of k3s") || !strings.Contains(out, "kelp volume import shop/uploads") {
 		t.Error("kelp migrate does not report what it has skipped")
 	}
 	s.AwaitOutput(t, "kelp kubectl -n shop get pods -o jsonpath='{.items[*].status.conditions[0].reason}'", "Unschedulable Unschedulable Unschedulable")
-	s.RunBlock(t, "reference/migrate.md", "volumes", nil)
-	s.RunBlock(t, "reference/migrate.md", "stream", scenario.Placeholders{"ssh worker-1 ", "", "--node worker-1", "--node " + agent.Name})
-	s.RunBlock(t, "reference/migrate.md", "manifests", nil)
+	s.RunBlock(t, "migrate.md", "volumes", nil)
+	s.RunBlock(t, "migrate.md", "stream", scenario.Placeholders{"ssh worker-1 ", "", "--node worker-1", "--node " + agent.Name})
+	s.RunBlock(t, "migrate.md", "manifests", nil)
 	s.AwaitOutputWithin(t, 2*scenario.PodUp, migratedState, want)
 	s.AwaitOutput(t, "kelp kubectl -n shop get secret owned -o jsonpath='{.metadata.labels.from}'", "manifest")
-	if out := s.RunBlock(t, "reference/migrate.md", "objects", nil); strings.Contains(out, "created    shop") {
+	if out := s.RunBlock(t, "migrate.md", "objects", nil); strings.Contains(out, "created    shop") {
 		t.Errorf("a second run has created objects:\n%s", out)
 	}
 	checkSharedClaimFollowsItsVolume(t, s, agent)
@@ -113,7 +113,7 @@ func TestMigrationFromK3s(t *testing.T) {
 func imitateK3s(t *testing.T, old *scenario.Server) string {
 	old.MustStartKelp(t)
 	old.MustShell(t, objectsOfK3s)
-	old.MustWriteFile(t, "/etc/rancher/k3s/config.yaml", scenario.Block(t, "reference/migrate.md", "config"))
+	old.MustWriteFile(t, "/etc/rancher/k3s/config.yaml", scenario.Block(t, "migrate.md", "config"))
 	old.MustWriteFile(t, "/etc/rancher/k3s/registries.yaml", "mirrors:\n  docker.io:\n    endpoint: [https://registry.example:5000]\n")
 	old.MustWriteFile(t, "/var/lib/rancher/k3s/server/manifests/shop.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: owned, namespace: shop, labels: {from: manifest}}\n")
 	old.AwaitOutputWithin(t, 2*scenario.PodUp, "kelp kubectl -n shop get deploy,sts -o jsonpath='{.items[*].status.readyReplicas}'", "2 1")

@@ -23,10 +23,10 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// monitoring follows prometheus.md on a server with an agent. Prometheus reads all targets.
+// monitoring follows reference/metrics.md on a server with an agent. Prometheus reads all targets.
 func (p *pagesTest) monitoring(t *testing.T) {
 	one := p.one
-	deployment := scenario.Block(t, "prometheus.md", "deployment")
+	deployment := scenario.Block(t, "reference/metrics.md", "deployment")
 	image := regexp.MustCompile(`image: (\S+)`).FindStringSubmatch(deployment)[1]
 	archive := prometheusArchive(t, image)
 	for _, s := range []*scenario.Server{one, p.two} {
@@ -39,17 +39,17 @@ func (p *pagesTest) monitoring(t *testing.T) {
 			return err
 		})
 	}
-	one.RunBlock(t, "prometheus.md", "account", nil)
-	one.MustWriteFile(t, "/root/alerts.yml", scenario.Block(t, "prometheus.md", "alerts"))
+	one.RunBlock(t, "reference/metrics.md", "account", nil)
+	one.MustWriteFile(t, "/root/alerts.yml", scenario.Block(t, "reference/metrics.md", "alerts"))
 	one.MustWriteFile(t, "/root/prometheus.yaml", deployment)
 	// Debian builds Prometheus without the discovery of Kubernetes objects.
 	values := scenario.Placeholders{"kubernetes_sd_configs", "static_configs", "[{role: node}]", nodeTargets(t, one), "interval: 30s", "interval: 10s"}
-	one.MustWriteFile(t, "/root/prometheus.yml", values.ReplaceIn(t, scenario.Block(t, "prometheus.md", "jobs")))
-	one.RunBlock(t, "prometheus.md", "run", nil)
+	one.MustWriteFile(t, "/root/prometheus.yml", values.ReplaceIn(t, scenario.Block(t, "reference/metrics.md", "jobs")))
+	one.RunBlock(t, "reference/metrics.md", "run", nil)
 	defer one.MustKubectl(t, "delete", "namespace/monitoring", "clusterrolebinding/prometheus")
 	one.AwaitDeployments(t, "monitoring", 1, scenario.PodUp)
 	// kubectl exits if Prometheus does not listen yet.
-	one.MustShell(t, "systemd-run --quiet --collect --unit=forward -p Restart=always -p RestartSec=3 "+scenario.Block(t, "prometheus.md", "forward"))
+	one.MustShell(t, "systemd-run --quiet --collect --unit=forward -p Restart=always -p RestartSec=3 "+scenario.Block(t, "reference/metrics.md", "forward"))
 	defer one.MustShell(t, "systemctl stop forward")
 
 	for metric, targets := range map[string]int{

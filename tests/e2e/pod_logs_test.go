@@ -85,7 +85,7 @@ func TestLogsOutliveTheirPods(t *testing.T) {
 	s.AwaitOutput(t, "kelp pod-logs -n kelp-gateway daemonset/gateway | grep -q slow && echo logged", "logged")
 	s.AwaitDiagnosis(t, 2*scenario.PodUp, "problem", "has failed", "kelp pod-logs").Follow(t, "kelp pod-logs")
 	s.AwaitOutput(t, "kelp doctor | grep -o -m 1 '2nd tray'", "2nd tray")
-	out := s.RunBlock(t, "watch.md", "old-logs", nil)
+	out := s.RunBlock(t, "troubleshoot.md", "old-logs", nil)
 	expectIn(t, out, "release first", "no paper in the 2nd tray", `"site":"shop.test","path":"/cgi-bin/search/*","status":200`)
 	bundle := s.MustShell(t, "kelp doctor --bundle /root/b.tar.gz >/dev/null || test $? = 3; tar -xzOf /root/b.tar.gz")
 	if strings.Contains(out, "private") || strings.Contains(bundle, `"request":"slow"`) || strings.Contains(bundle, "2nd tray") {

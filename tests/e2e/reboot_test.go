@@ -167,7 +167,7 @@ func restartIfRequired(t *testing.T, s, unchanged, agent *scenario.Server) {
 		changed.MustShell(t, "echo 'debug: true' >>"+scenario.ConfigFile)
 	}
 	awaitInStatus(t, unchanged, "restart required "+s.Name+", "+agent.Name+":", "reboot required "+agent.Name+":")
-	if out := s.RunBlock(t, "operate.md", "restart", nil); !strings.HasSuffix(out, "restarted 2 of 4 nodes") {
+	if out := s.RunBlock(t, "updates.md", "restart", nil); !strings.HasSuffix(out, "restarted 2 of 4 nodes") {
 		t.Errorf("want two nodes restarted:\n%s", out)
 	}
 	for h, pid := range before {

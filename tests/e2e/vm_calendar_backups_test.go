@@ -42,7 +42,7 @@ func (b calendarBackup) isNamed(name string) bool {
 // String returns the day.
 func (b calendarBackup) String() string { return b.date.Format(time.DateOnly) }
 
-// promised returns the complete snapshots that stay according to docs/reference/settings.md and bucket.md.
+// promised returns the complete snapshots that stay according to docs/reference/settings.md and docs/data.md.
 func promised(made []calendarBackup, now time.Time) (kept []calendarBackup) {
 	var months []string
 	for i, b := range slices.Backward(made) {

@@ -259,3 +259,31 @@ func TestCitedTestsExist(t *testing.T) {
 		}
 	}
 }
+
+var namedPage = regexp.MustCompile(`\b(docs/[a-z0-9/-]+\.md)(?:#([a-z0-9-]+))?`)
+
+// The pages and headings that the product names in its messages exist.
+func TestPagesInMessagesExist(t *testing.T) {
+	t.Parallel()
+	found := 0
+	for _, s := range sources(t) {
+		if !strings.HasPrefix(s.dir, "pkg/") || strings.HasSuffix(s.path, "_test.go") {
+			continue
+		}
+		for n := range ast.Preorder(s.ast) {
+			text, isLiteral := n.(*ast.BasicLit)
+			if !isLiteral {
+				continue
+			}
+			for _, m := range namedPage.FindAllStringSubmatch(text.Value, -1) {
+				found++
+				if known := anchors(t, filepath.Join(root, m[1])); m[2] != "" && !slices.Contains(known, m[2]) {
+					t.Errorf("%s names %s, but that page has no such heading", s.at(n.Pos()), m[0])
+				}
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("found no message that names a page: this test reads the wrong sources")
+	}
+}

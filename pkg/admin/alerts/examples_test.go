@@ -95,7 +95,8 @@ func TestEachDocumentedCodeHasAnExample(t *testing.T) {
 	t.Parallel()
 	list := exampleAlerts(t)
 	row := regexp.MustCompile("(?m)^\\| `([a-z-]+)`")
-	for page, heading := range map[string]string{"problems.md": "## Codes", "alerts.md": "## What is reported"} {
+	const page = "problems.md"
+	for _, heading := range []string{"## Codes", "## What is reported"} {
 		text, err := os.ReadFile("../../../docs/reference/" + page)
 		if err != nil {
 			t.Fatal(err)

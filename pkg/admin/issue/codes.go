@@ -4,7 +4,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/health"
 )
 
-// The codes of findings that no component reports. docs/reference/alerts.md describes them.
+// The codes of findings that no component reports. docs/reference/problems.md describes them.
 const (
 	AddressUnheld       health.Code = "address-unheld"
 	APIUnavailable      health.Code = "api-unavailable"

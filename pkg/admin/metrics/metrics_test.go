@@ -147,7 +147,8 @@ func TestDashboardUsesExistingMetricsAndLabels(t *testing.T) {
 	for _, m := range Table {
 		known[m.Name] = m.Labels
 	}
-	used := regexp.MustCompile(`\bkelp_[a-z_]+\b`).FindAllString(string(text), -1)
+	guide, _, _ := strings.Cut(string(text), "\n## Metrics of kelp")
+	used := regexp.MustCompile(`\bkelp_[a-z_]+\b`).FindAllString(guide, -1)
 	for _, name := range used {
 		if _, ok := known[name]; !ok && !strings.HasPrefix(name, "kelp_gateway_") { // see package telemetry
 			t.Errorf("the dashboard uses %s, which does not exist", name)
@@ -186,18 +187,18 @@ func TestMetricsPageIsCurrent(t *testing.T) {
 
 func TestAlertsUseExistingMetrics(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../docs/prometheus.md")
+	text, err := os.ReadFile("../../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	used := regexp.MustCompile(`\bkelp_[a-z_]+\b`).FindAllString(string(text), -1)
 	for _, name := range used {
 		if !slices.ContainsFunc(Table, func(m *Metric) bool { return m.Name == name }) && !strings.HasPrefix(name, "kelp_gateway_") { // see package telemetry
-			t.Errorf("docs/prometheus.md uses %s, which does not exist", name)
+			t.Errorf("docs/reference/metrics.md uses %s, which does not exist", name)
 		}
 	}
 	if len(used) < 8 {
-		t.Errorf("docs/prometheus.md has %d uses of metrics: this test cannot read it", len(used))
+		t.Errorf("docs/reference/metrics.md has %d uses of metrics: this test cannot read it", len(used))
 	}
 }
 

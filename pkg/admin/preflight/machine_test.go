@@ -221,7 +221,7 @@ func TestCheckSoftware(t *testing.T) {
 		warns, errors string
 	}{
 		"nothing": {},
-		"k3s":     {software: Software{Processes: []Process{{9, "k3s-server"}, {10, "k3s-server"}}}, errors: "k3s is running (process 9) and conflicts with kelp over ports, /var/lib/kubelet and the network: to take its applications and volumes along, first follow docs/reference/migrate.md"},
+		"k3s":     {software: Software{Processes: []Process{{9, "k3s-server"}, {10, "k3s-server"}}}, errors: "k3s is running (process 9) and conflicts with kelp over ports, /var/lib/kubelet and the network: to take its applications and volumes along, first follow docs/migrate.md"},
 		"two":     {software: Software{Processes: []Process{{9, "k0s"}, {10, "kubelet"}}}, errors: "keeps its data\na kubelet is running"},
 	} {
 		found := checkSoftware(cfg, c.software)

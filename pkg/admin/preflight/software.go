@@ -24,7 +24,7 @@ type Software struct {
 
 // stopK3s is the advice for a machine with k3s. Its uninstaller deletes the datastore and all volumes
 // without a question, and the export needs a k3s that runs.
-const stopK3s = "to take its applications and volumes along, first follow docs/reference/migrate.md; to only stop it and keep its data: systemctl disable "
+const stopK3s = "to take its applications and volumes along, first follow docs/migrate.md; to only stop it and keep its data: systemctl disable "
 
 // distributions are the processes of other Kubernetes distributions, with how to stop them. No advice
 // deletes their data.

@@ -9,7 +9,7 @@ import (
 	"github.com/kelp-project/kelp/pkg/gateway/check/gitops"
 )
 
-const foreignPolicy = "it is for another controller, so kelp serves its targets without it: name a Middleware in their routes for logins and limits (docs/reference/traefik.md#middleware), or keep that controller"
+const foreignPolicy = "it is for another controller, so kelp serves its targets without it: name a Middleware in their routes for logins and limits (docs/reference/gateway.md#middleware), or keep that controller"
 
 // checkGateway reports a Gateway that needs another class, or an address.
 func (c *cluster) checkGateway(o gitops.Object) {

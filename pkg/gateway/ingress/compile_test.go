@@ -191,10 +191,10 @@ func TestAllowedSources(t *testing.T) {
 
 var quoted = regexp.MustCompile("`([^`]+)`")
 
-// The table in docs/reference/annotations.md has exactly the annotations that kelp supports.
+// The table in docs/reference/gateway.md has exactly the annotations that kelp supports.
 func TestAnnotationsAreDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/reference/annotations.md")
+	page, err := os.ReadFile("../../../docs/reference/gateway.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,13 +215,13 @@ func TestAnnotationsAreDocumented(t *testing.T) {
 			for _, m := range quoted.FindAllStringSubmatch(columns[i+1], -1) {
 				name := prefix + m[1]
 				if !supported[name] && !strings.HasPrefix(m[1], "service.") && (prefix == nginxPrefix || strings.Contains(m[1], ".")) {
-					t.Errorf("docs/reference/annotations.md lists %s, which kelp does not read", name)
+					t.Errorf("docs/reference/gateway.md lists %s, which kelp does not read", name)
 				}
 				delete(supported, name)
 			}
 		}
 	}
 	for name := range supported {
-		t.Errorf("docs/reference/annotations.md does not list %s", name)
+		t.Errorf("docs/reference/gateway.md does not list %s", name)
 	}
 }

@@ -55,7 +55,7 @@ func TestEachDifferenceFromUpstreamHasAReason(t *testing.T) {
 			t.Errorf("%s of %s is %q instead of %q, on which other software may rely: use the default, or add a reason to %s", key, name, v.kelp[key], v.upstream[key], reasonsFile)
 		}
 	}
-	golden.Check(t, "../../../../docs/reference/defaults.md", page)
+	golden.Check(t, "../../../../docs/internals/defaults.md", page)
 }
 
 // cell formats a value. Lists get spaces, at which lines can break.

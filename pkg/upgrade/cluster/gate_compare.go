@@ -115,7 +115,7 @@ func (s Seen) timeToStart(was apis.Application) time.Duration {
 }
 
 // keepsStatus reports whether a visitor gets the same kind of response as before, or a better response. Both
-// statuses are below 500. The manual shows these rules as a table.
+// statuses are below 500.
 func keepsStatus(before, now int) bool {
 	switch {
 	case before == now, before == http.StatusTooManyRequests, now == http.StatusTooManyRequests:

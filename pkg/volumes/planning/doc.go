@@ -8,7 +8,7 @@
 //     undelete does the same with an entry of the trash. The claim's current data goes to the trash.
 //   - A rescue gives each volume of a lost node its newest copy, on another node: kelp node lost.
 //   - A refill creates the deleted volumes of a namespace again, under their former names, when that
-//     namespace is restored from a snapshot. It takes the backups of that snapshot.
+//     namespace is restored from a snapshot. It gives each volume its newest copy.
 //   - A recovery follows the restore of the whole cluster, and gives each volume its newest copy. The
 //     command only stores a volumes.Recovery. Package leader does the work after the next start, so no
 //     user can be asked.

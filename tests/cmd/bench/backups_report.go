@@ -9,9 +9,6 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/results"
 )
 
-// backupsPage has the table of the cost of backups.
-const backupsPage = "docs/reference/backups.md"
-
 const (
 	// backupLoad is the rate of pgbench during the backups, in transactions a second.
 	backupLoad = 100
@@ -74,7 +71,7 @@ func (b *bench) backups(ctx context.Context, report *Report) (err error) {
 	if err != nil || report.Quick {
 		return err
 	}
-	return results.WriteSection(backupsPage, "make bench ONLY=backups", table+"\n"+report.header())
+	return results.WriteSection(benchmarksPage, "make bench ONLY=backups", table+"\n"+report.header())
 }
 
 func backupsTable(databases []DatabaseBackups) string {

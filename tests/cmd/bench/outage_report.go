@@ -49,5 +49,5 @@ func (b *bench) outages(ctx context.Context, report *Report) (err error) {
 	if err != nil || report.Quick {
 		return err
 	}
-	return results.WriteSection(outagesPage, "make bench", report.Outages.table()+"\n"+report.header())
+	return results.WriteSection(benchmarksPage, "make bench", report.Outages.table()+"\n"+report.header())
 }

@@ -12,11 +12,8 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/results"
 )
 
-// The pages that contain results.
-const (
-	outagesPage    = "docs/grow.md"
-	benchmarksPage = "docs/internals/benchmarks.md"
-)
+// benchmarksPage contains the results.
+const benchmarksPage = "docs/internals/benchmarks.md"
 
 // Report contains the results of one run. Those of a part that was not measured are nil.
 type Report struct {

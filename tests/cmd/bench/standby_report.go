@@ -65,5 +65,5 @@ func (b *bench) standby(ctx context.Context, report *Report) (err error) {
 	if err != nil || report.Quick {
 		return err
 	}
-	return results.WriteSection(outagesPage, "make bench ONLY=standby", report.Standby.table()+"\n"+report.header())
+	return results.WriteSection(benchmarksPage, "make bench ONLY=standby", report.Standby.table()+"\n"+report.header())
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/reference/cis.md")
+var update = flag.Bool("update", false, "write the tables of docs/internals/cis-controls.md")
 
-const page = "../../../docs/reference/cis.md"
+const page = "../../../docs/internals/cis-controls.md"
 
 func TestPageIsCurrent(t *testing.T) {
 	t.Parallel()
@@ -28,7 +28,7 @@ func TestPageIsCurrent(t *testing.T) {
 		return
 	}
 	if !*update {
-		t.Errorf("docs/reference/cis.md is stale (-page +controls), run go test ./tests/internal/cis -update:\n%s", cmp.Diff(string(text), want))
+		t.Errorf("docs/internals/cis-controls.md is stale (-page +controls), run go test ./tests/internal/cis -update:\n%s", cmp.Diff(string(text), want))
 		return
 	}
 	if err := os.WriteFile(page, []byte(want), 0o644); err != nil {

@@ -28,7 +28,7 @@ func kubelet() []Control {
 		{"4.2.6", "The kubelet manages its iptables chains", Passes, "", kubeletHas("makeIPTablesUtilChains", func(k kubeletConfiguration) bool {
 			return k.MakeIPTablesUtilChains == nil || *k.MakeIPTablesUtilChains
 		})},
-		{"4.2.7", "The host name is not overridden", NotApplicable, "kelp sets the name that is [registered for the machine](../internals/cluster.md#how-a-machine-joins) and in its certificate", nil},
+		{"4.2.7", "The host name is not overridden", NotApplicable, "kelp sets the name that is [registered for the machine](cluster.md#how-a-machine-joins) and in its certificate", nil},
 		{"4.2.8", "The kubelet records enough events", Passes, "50 per second, the default of Kubernetes", kubeletHas("eventRecordQPS", func(k kubeletConfiguration) bool {
 			return k.EventRecordQPS != nil && *k.EventRecordQPS > 0
 		})},

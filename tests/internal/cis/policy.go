@@ -133,7 +133,7 @@ func rejectsPod(name string) Check {
 
 func general() []Control {
 	return []Control{
-		{"5.3.1", "The CNI plugin supports NetworkPolicies", Passes, "see [network policies](networking.md#network-policies)", enforcesNetworkPolicies},
+		{"5.3.1", "The CNI plugin supports NetworkPolicies", Passes, "see [network policies](../reference/cluster.md#network-policies)", enforcesNetworkPolicies},
 		{"5.3.2", "All namespaces have NetworkPolicies", Manual, "see [an example](../secure.md#isolate-a-namespace)", nil},
 		{"5.4.1", "Secrets are mounted as files, not as variables", Manual, "", nil},
 		{"5.4.2", "Secrets are stored externally", Manual, "for a KMS, see [encryption](../secure.md#use-a-kms-or-your-own-configuration)", nil},

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Render returns the tables of docs/reference/cis.md.
+// Render returns the tables of docs/internals/cis-controls.md.
 func Render() string {
 	var b strings.Builder
 	counts := map[Verdict]int{}

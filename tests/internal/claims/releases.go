@@ -12,7 +12,7 @@ var releases = []Claim{
 	{
 		Name:     "TestPages",
 		Packages: []string{"pkg/gateway/gatewayapi", "pkg/gateway/proxy/telemetry", "pkg/admin/logs", "pkg/admin/metrics"},
-		Files:    []string{"install.sh", "docs/reference/k3s.md", "tests/internal/pages"},
+		Files:    []string{"install.sh", "docs/migrate.md", "tests/internal/pages"},
 	},
 	{
 		Name:  "TestRepeatedBuildDoesNothing",

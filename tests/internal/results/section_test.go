@@ -22,7 +22,7 @@ func TestResultsReplaceTheirSection(t *testing.T) {
 func TestPagesHaveSectionsForResults(t *testing.T) {
 	t.Parallel()
 	for command, path := range map[string]string{
-		"make bench":                          "docs/grow.md",
+		"make bench":                          "docs/internals/benchmarks.md",
 		"make bench ONLY=judge":               "docs/internals/benchmarks.md",
 		"make bench ONLY=targets":             "docs/internals/benchmarks.md",
 		"make bench-scale":                    "docs/internals/benchmarks.md",

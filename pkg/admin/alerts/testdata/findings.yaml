@@ -587,7 +587,7 @@
 - level: problem
   subject: images
   text: imported image shop:1 is missing on all servers
-  cause: 'its files may have been damaged, or the cluster may have been restored without a bucket: snapshots contain only the names of images'
+  cause: 'its files may have been damaged, or the cluster may have been restored without its bucket or directory: snapshots contain only the names of images'
   next:
   - 'import its archive again: kelp image import FILE'
   - 'or delete its name from the cluster: kelp image delete shop:1'
@@ -1065,7 +1065,7 @@
   subject: other software
   text: k3s is running (process 812) and conflicts with kelp over ports, /var/lib/kubelet and the network
   next:
-  - 'to take its applications and volumes along, first follow docs/reference/migrate.md; to only stop it and keep its data: systemctl disable k3s, then k3s-killall.sh'
+  - 'to take its applications and volumes along, first follow docs/migrate.md; to only stop it and keep its data: systemctl disable k3s, then k3s-killall.sh'
 - level: problem
   subject: packet filter
   text: kube-proxy needs iptables, because Linux 5.10 is older than 5.13
@@ -2093,14 +2093,14 @@
 - level: warning
   subject: snapshots
   text: the backups on server-2 are on the same disk as the data, and would be lost with it, unlike the backups on server-1
-  cause: each server has its own setting snapshots.dir, and the leader saves the backups
+  cause: the servers have different directories for backups, and the leader saves the backups
   next:
   - 'mount the directory for backups on each server, and run: kelp snapshot setup DIRECTORY'
 - level: warning
   subject: snapshots
   text: the backups on server-2 are in memory, and would be lost at the next reboot
   next:
-  - set snapshots.dir to a directory on another disk, or configure a bucket
+  - store them in a bucket, or in a directory on another disk, with kelp snapshot setup
 - level: note
   subject: snapshots
   text: the cluster has unprotected data

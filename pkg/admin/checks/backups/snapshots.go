@@ -164,7 +164,7 @@ func CheckPlace(e observe.Evidence) (list []issue.Issue) {
 		}
 		slices.Sort(servers[risk])
 		text := "the backups on " + issue.FirstNames(servers[risk]) + " are " + risk.Describe()
-		next := []string{"set snapshots.dir to a directory on another disk, or configure a bucket"}
+		next := []string{"store them in a bucket, or in a directory on another disk, with kelp snapshot setup"}
 		list = append(list, ofSnapshots(issue.Issue{Level: level, Subject: issue.SubjectSnapshots, Text: text, Next: next}))
 	}
 	add(store.InMemory, issue.Warning)
@@ -179,7 +179,7 @@ func CheckPlace(e observe.Evidence) (list []issue.Issue) {
 	slices.Sort(withoutDir)
 	text := "the backups on " + issue.FirstNames(withoutDir) + " are " + store.SameDisk.Describe() +
 		", unlike the backups on " + issue.FirstNames(withDir)
-	f := issue.NewWarning(issue.SubjectSnapshots, text, "each server has its own setting snapshots.dir, and the leader saves the backups",
+	f := issue.NewWarning(issue.SubjectSnapshots, text, "the servers have different directories for backups, and the leader saves the backups",
 		"mount the directory for backups on each server, and run: kelp snapshot setup DIRECTORY")
 	return append(list, ofSnapshots(f))
 }

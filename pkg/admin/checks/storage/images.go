@@ -51,5 +51,5 @@ func lostImage(image imagestore.Status) issue.Issue {
 			"no response from "+strings.Join(unreachable, ", "), slices.Insert(next, 0, "start these servers")...)
 	}
 	return issue.NewProblem(issue.SubjectImages, fmt.Sprintf("imported image %s is missing on all servers", image.Name),
-		"its files may have been damaged, or the cluster may have been restored without a bucket: snapshots contain only the names of images", next...)
+		"its files may have been damaged, or the cluster may have been restored without its bucket or directory: snapshots contain only the names of images", next...)
 }

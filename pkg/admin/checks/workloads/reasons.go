@@ -28,7 +28,7 @@ type eventRule struct {
 	advice    string
 }
 
-// eventRules has the warning events of Kubernetes 1.37. docs/reference/alerts.md sums it up.
+// eventRules has the warning events of Kubernetes 1.37. docs/reference/problems.md sums it up.
 var eventRules = []eventRule{
 	// The kubelet and the scheduler report these about pods.
 	{byState, "BackOff Failed ErrImageNeverPull InspectFailed FailedPostStartHook FailedKillPod FailedScheduling NodeNotReady", ""},

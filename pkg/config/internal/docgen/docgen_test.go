@@ -59,7 +59,7 @@ func TestReferenceListsEverySetting(t *testing.T) {
 	for _, f := range config.Fields() {
 		help[f.Path] = "Help of " + f.Path + "."
 	}
-	page := string(Reference(help))
+	page := tables(help)
 	for _, f := range config.Fields() {
 		for _, want := range []string{"</a>`" + f.Path + "`", "`--" + f.Flag + "`", "`" + f.Env + "`", "| Help of " + f.Path + ". |"} {
 			if !strings.Contains(page, want) {

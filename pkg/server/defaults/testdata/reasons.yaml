@@ -66,7 +66,7 @@
 - component: KubeletConfiguration
   note: |
     With systemd-logind, kelp also enables
-    [graceful node shutdown](component-settings.md#configure-graceful-node-shutdown). On a machine
+    [graceful node shutdown](../reference/settings.md#configure-graceful-node-shutdown). On a machine
     with less than 1000 MiB, it sets `evictionHard.memory.available` to `10%` instead of `100Mi`.
   reasons:
   - {keys: seccompDefault, why: "pods without a profile get `RuntimeDefault`; those that call `unshare` need `Unconfined`"}

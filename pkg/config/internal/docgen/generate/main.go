@@ -28,7 +28,12 @@ func run() error {
 	if err := os.WriteFile("zz_help.go", source, 0o644); err != nil {
 		return fmt.Errorf("write help texts: %w", err)
 	}
-	if err := os.WriteFile("../../docs/reference/settings.md", docgen.Reference(help), 0o644); err != nil {
+	const page = "../../docs/reference/settings.md"
+	reference, err := docgen.Reference(page, help)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(page, reference, 0o644); err != nil {
 		return fmt.Errorf("write reference: %w", err)
 	}
 	return nil
