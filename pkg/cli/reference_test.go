@@ -61,8 +61,8 @@ func TestCommandReferenceIsCurrent(t *testing.T) {
 	golden.Check(t, "../"+checkout+"/docs/reference/commands.md", []byte(before+first+list.String()+"\n"+last+after))
 }
 
-// exitStatus matches a sentence about the exit status.
-var exitStatus = regexp.MustCompile(`[A-Z][^.]*(exit status|[Ee]xits with status|gives status)[^.]*\.`)
+// aboutExitStatus matches a sentence about the exit status.
+var aboutExitStatus = regexp.MustCompile(`[^.]*(exit status|[Ee]xits with status|gives status)[^.]*\.`)
 
 func writeUsage(b *strings.Builder, line string, c *cli.Command) {
 	usage := line + " "
@@ -79,8 +79,8 @@ func writeUsage(b *strings.Builder, line string, c *cli.Command) {
 	if len(c.Aliases) > 0 {
 		fmt.Fprintf(b, " Alias: `%s`.", strings.Join(c.Aliases, "`, `"))
 	}
-	for _, sentence := range exitStatus.FindAllString(strings.ReplaceAll(c.Description, "\n", " "), -1) {
-		b.WriteString(" " + sentence)
+	for _, sentence := range aboutExitStatus.FindAllString(strings.ReplaceAll(c.Description, "\n", " "), -1) {
+		b.WriteString(" " + strings.TrimSpace(sentence))
 	}
 	b.WriteString("\n")
 }

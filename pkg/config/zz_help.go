@@ -125,7 +125,7 @@ var help = map[string]string{
 	"snapshots.compress":                "Compress snapshots with zstd.",
 	"snapshots.dir":                     "Directory for snapshots on this server (default: sharedDir, or server/snapshots in dataDir).",
 	"snapshots.disable":                 "Disable scheduled snapshots.",
-	"snapshots.everyServer":             "Take scheduled snapshots on every server, not only on the leader.",
+	"snapshots.everyServer":             "Take each scheduled snapshot on every server, not only on one of them.",
 	"snapshots.jitter":                  "Maximum random delay of scheduled snapshots.",
 	"snapshots.keepDaily":               "Number of days for which the last scheduled snapshot is also kept, on servers and in the bucket.",
 	"snapshots.keepMonthly":             "Number of months for which the last scheduled snapshot is also kept.",
