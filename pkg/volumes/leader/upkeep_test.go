@@ -68,6 +68,21 @@ func TestBackupDoesNotBuildOnMissingData(t *testing.T) {
 	w.expect("copy", "agent", content)
 }
 
+func TestBackupContinuesAfterConfigurationOfRepositoryWasCut(t *testing.T) {
+	for _, size := range []int64{0, 20, 100} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			w := newWorld(t)
+			w.lead(fencing.Epoch{})
+			content, pack := w.withLargePack()
+			must(t, os.Truncate(filepath.Join(pack, "../../../config"), size))
+			w.backUp("second", 1)
+			w.expectProblems("warning volume-backup-damaged")
+			must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err)
+			w.expect("copy", "agent", content)
+		})
+	}
+}
+
 func TestScheduledCheckFindsChangedByte(t *testing.T) {
 	w, ctx := newWorld(t), t.Context()
 	w.lead(fencing.Epoch{})

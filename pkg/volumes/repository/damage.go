@@ -14,6 +14,7 @@ var (
 	signsOfDamage = []string{
 		"repository contains errors", "LoadIndex returned errors", "does not exist", "is missing",
 		"ciphertext verification failed", "invalid data returned", "wrong password or no key found",
+		"ciphertext too short", "config file has zero size",
 	}
 	// signsOfFault are in the error of a check that was killed, has crashed, or could not get a file.
 	// restic then reports that file as damaged.
