@@ -11,7 +11,8 @@ type awaitedPods func()
 
 // ShouldEvict implements lifecycle.PodSyncHandler, which the kubelet calls before it works on a pod.
 func (expectWork awaitedPods) ShouldEvict(pod *corev1.Pod) lifecycle.ShouldEvictResponse {
-	if pod.Status.Phase == corev1.PodPending || pod.DeletionTimestamp != nil {
+	isNew := pod.Status.StartTime == nil // a pod that cannot start stays Pending, and is tried again and again
+	if isNew || pod.DeletionTimestamp != nil {
 		expectWork()
 	}
 	return lifecycle.ShouldEvictResponse{}

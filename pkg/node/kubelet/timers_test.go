@@ -10,11 +10,11 @@ import (
 func TestOnlyPodsThatStartOrStopAreAwaited(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		phase     corev1.PodPhase
+		started   *metav1.Time
 		deleted   *metav1.Time
 		isAwaited bool
-	}{{corev1.PodPending, nil, true}, {corev1.PodRunning, &metav1.Time{}, true}, {corev1.PodRunning, nil, false}} {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: c.deleted}, Status: corev1.PodStatus{Phase: c.phase}}
+	}{{nil, nil, true}, {&metav1.Time{}, &metav1.Time{}, true}, {&metav1.Time{}, nil, false}} {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: c.deleted}, Status: corev1.PodStatus{Phase: corev1.PodPending, StartTime: c.started}}
 		isAwaited := false
 		response := awaitedPods(func() { isAwaited = true }).ShouldEvict(pod)
 		if response.Evict || isAwaited != c.isAwaited {
