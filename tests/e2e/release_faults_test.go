@@ -15,7 +15,7 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// The last release writes the fixtures of a second cluster, if they are missing. Its server is restored from a
+// The newest format gets the fixtures of a second cluster, if they are missing. Its server is restored from a
 // snapshot, and the volume disk of its agent goes back in time. That leaves two marked backups, a diverged
 // standby copy, their open alerts, and a history of these minutes.
 func TestReleaseHasFixturesOfFaults(t *testing.T) {
@@ -85,10 +85,15 @@ func createIdleVolume(t *testing.T, s, node *scenario.Server, claim string) {
 
 func createEmptyVolume(t *testing.T, s, node *scenario.Server, claim string) {
 	t.Helper()
-	manifests := fmt.Sprintf(scenario.PodWithVolumeOnNode, node.Name, "old")
-	s.Apply(t, strings.ReplaceAll(manifests, "disk-"+node.Name, path.Base(claim)))
+	applyClaimWithPod(t, s, node, claim)
 	s.AwaitPod(t, "old", "app=user-"+node.Name, scenario.PodUp)
 	s.MustKubectl(t, "-n", "old", "delete", "pod", "user-"+node.Name)
+}
+
+func applyClaimWithPod(t *testing.T, s, node *scenario.Server, claim string) {
+	t.Helper()
+	manifests := fmt.Sprintf(scenario.PodWithVolumeOnNode, node.Name, "old")
+	s.Apply(t, strings.ReplaceAll(manifests, "disk-"+node.Name, path.Base(claim)))
 }
 
 // deleteIdleVolume deletes a claim in the namespace old, and waits until its volume has left a server.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"testing"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -16,6 +17,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
 	"github.com/kelp-project/kelp/pkg/volumes/standby"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
@@ -34,17 +36,21 @@ func fixtureFile(format int, machine string) string {
 	return filepath.Join(fixturesDir, fmt.Sprint("format", format), machine+".tar.zst")
 }
 
-// writeIfMissing lets the last release write the fixtures of a cluster, unless the one that it writes last exists.
+// writeIfMissing writes the fixtures of a cluster in the newest of the formats, unless the fixture that is written last exists.
 func writeIfMissing(t *testing.T, last string, write func(*testing.T, release)) {
-	file := fixtureFile(lastRelease.format, last)
+	writer := lastRelease
+	if slices.Contains(formatstest.Formats, datadir.Current) {
+		writer = release{format: datadir.Current}
+	}
+	file := fixtureFile(writer.format, last)
 	if _, err := os.Stat(file); err == nil {
 		return
 	}
-	write(t, lastRelease)
+	write(t, writer)
 	t.Logf("wrote fixtures to %s: commit them", filepath.Dir(file))
 }
 
-// The last release writes its fixtures, if they are missing: the data directories of a server with SQLite, of
+// The newest format gets its fixtures, if they are missing: the data directories of a server with SQLite, of
 // a server that joined it later and of an agent, a snapshot and a bucket. The first server has the backup of a
 // volume, an imported image, a volume in its trash, an open alert, and the standby copy of a volume of the
 // agent. The second server has alerts that it has sent without a quorum.

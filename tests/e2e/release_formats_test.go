@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"path"
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
@@ -67,6 +68,9 @@ func checkStartOnTroubled(t *testing.T, format int) {
 	data := unpackFixture(t, s, fixtureFile(format, formatstest.Troubled))
 	s.MustShell(t, "tar -xf "+fixtureOnHost+" -C / etc mnt")
 	startOnFixture(t, s, data)
+	if format >= 8 {
+		checkUsersAndDeletedObjects(t, s)
+	}
 	s.AwaitOutputWithin(t, scenario.Ready, "kelp status | grep -o 'kelp volume undelete "+formatstest.RecreatedClaim+"'", "kelp volume undelete "+formatstest.RecreatedClaim)
 	id := s.MustShell(t, "kelp volume list --deleted "+formatstest.RecreatedClaim+" -o name")
 	s.MustShell(t, "kelp volume undelete "+formatstest.RecreatedClaim+" --id "+id)
@@ -75,6 +79,17 @@ func checkStartOnTroubled(t *testing.T, format int) {
 	s.AwaitOutput(t, "kelp volume list "+formatstest.TornClaim+" -o json | grep -c notConsistent", "1")
 	s.MustShell(t, "kelp volume restore "+formatstest.TornClaim+" --to restored")
 	checkVolumeFile(t, s, "old/restored", formatstest.BackedUp)
+}
+
+func checkUsersAndDeletedObjects(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	const whoami = "kelp kubectl auth whoami -o jsonpath={.status.userInfo.username} --kubeconfig=" + scenario.DataDir + "/"
+	s.AwaitOutput(t, whoami+formatstest.ValidKubeconfig, "bob")
+	if out, err := s.Shell(t.Context(), whoami+formatstest.RevokedKubeconfig); err == nil {
+		t.Errorf("the revoked user is accepted as %q", out)
+	}
+	snapshot := s.MustShell(t, "kelp snapshot list --deleted | grep -o 'deleted-old-[0-9-]*' | head -n1")
+	expectIn(t, s.MustShell(t, "kelp snapshot show "+snapshot+" --namespace old"), path.Base(formatstest.RecreatedClaim))
 }
 
 // unpackFixture gives a host the data directory of a fixture, and returns what to expect of it.

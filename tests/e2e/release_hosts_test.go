@@ -16,10 +16,10 @@ import (
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
 
-// release is an earlier release of kelp.
+// release is an earlier release of kelp, or this build.
 type release struct {
 	format int
-	commit string
+	commit string // "" for this build
 }
 
 // lastRelease is the only release from which a cluster is upgraded node by node.
@@ -34,6 +34,9 @@ const (
 // build builds the release unless that was done before, and returns the path of its binary.
 func (r release) build(t *testing.T) string {
 	t.Helper()
+	if r.commit == "" {
+		return scenario.Env.Binary
+	}
 	build := exec.CommandContext(t.Context(), "../../scripts/release", r.commit)
 	build.Stderr = os.Stderr
 	dir, err := build.Output()

@@ -33,9 +33,9 @@ spec:
         env: [{name: CRASH, value: "yes"}]
 `
 
-// The last release writes the fixture of a single server, if it is missing. It has backups in a directory, a
-// backup that is not consistent, a claim that has come back empty with its open alert, last working inputs, and
-// a history with incidents.
+// The newest format gets the fixture of a single server, if it is missing. It has backups in a directory, a
+// backup that is not consistent, a claim that waits for its former data with its open alert, a revoked user, last
+// working inputs, and a history with incidents.
 func TestReleaseHasFixturesOfTroubles(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	writeIfMissing(t, formatstest.Troubled, writeFixtureOfTroubles)
@@ -57,7 +57,8 @@ func writeFixtureOfTroubles(t *testing.T, r release) {
 	createIdleVolume(t, s, s, formatstest.RecreatedClaim)
 	s.MustShell(t, "mkdir "+formatstest.BackupsDir+"; kelp snapshot setup "+formatstest.BackupsDir)
 	deleteIdleVolume(t, s, formatstest.RecreatedClaim)
-	createEmptyVolume(t, s, s, formatstest.RecreatedClaim)
+	applyClaimWithPod(t, s, s, formatstest.RecreatedClaim)
+	printKubeconfigs(t, s)
 	tearBackup(t, s)
 
 	awaitIncident(t, s, began, false)
@@ -70,7 +71,17 @@ func writeFixtureOfTroubles(t *testing.T, r release) {
 
 	s.MustStopKelp(t)
 	outside := strings.Join([]string{scenario.ConfigFile + "*", dropIns, formatstest.BackupsDir}, " ") // tar drops the first slash
-	saveFixture(t, s, fixtureFile(r.format, formatstest.Troubled), outside+" server storage "+formatstest.PrintedHistory)
+	printed := strings.Join([]string{formatstest.PrintedHistory, formatstest.RevokedKubeconfig, formatstest.ValidKubeconfig}, " ")
+	saveFixture(t, s, fixtureFile(r.format, formatstest.Troubled), outside+" server storage "+printed)
+}
+
+// printKubeconfigs stores the kubeconfigs of two users, and revokes the first. They are valid as long as the CA.
+func printKubeconfigs(t *testing.T, s *scenario.Server) {
+	t.Helper()
+	const print = "kelp kubeconfig --server=127.0.0.1 --ttl=3600d --user="
+	s.MustShell(t, print+"alice >"+scenario.DataDir+"/"+formatstest.RevokedKubeconfig)
+	s.MustShell(t, print+"bob >"+scenario.DataDir+"/"+formatstest.ValidKubeconfig)
+	s.MustShell(t, "kelp kubeconfig revoke alice")
 }
 
 // tearBackup saves a snapshot with volumes while a process that kelp cannot freeze writes to one of them.

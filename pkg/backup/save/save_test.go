@@ -63,7 +63,7 @@ func TestSnapshotsOfAFormerServerOpenWithTheToken(t *testing.T) {
 
 func TestSnapshotForThePreviousVersionHasItsFormat(t *testing.T) {
 	t.Parallel()
-	for _, format := range formatstest.Formats {
+	for _, format := range formatstest.Earlier() {
 		server, _ := oldServer(t, format)
 		wrote, _, _ := datadir.ReadVersion(server.Paths())
 		seal, caHash, err := backup.NewSeal(server.Paths())

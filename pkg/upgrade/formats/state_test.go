@@ -59,7 +59,7 @@ func (c *cluster) confirm(t *testing.T, format int) {
 
 func TestClusterStateOfEveryReleaseOpens(t *testing.T) {
 	t.Parallel()
-	for _, format := range formatstest.Formats {
+	for _, format := range formatstest.Earlier() {
 		c := openCluster(t, format)
 		if done, err := c.start(t); done || err != nil {
 			t.Fatalf("format %d before the confirmation: complete %t, %v", format, done, err)

@@ -1,5 +1,5 @@
 // Package formatstest has data that earlier releases of kelp wrote, for tests. The scenarios
-// TestReleaseHasFixtures… in tests/e2e describe it, and write what the last release lacks. Its keys belong to
+// TestReleaseHasFixtures… in tests/e2e describe it, and write what the newest format lacks. Its keys belong to
 // clusters that existed for a few minutes.
 package formatstest
 
@@ -19,15 +19,19 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/kelp-project/kelp/pkg/config"
+	"github.com/kelp-project/kelp/pkg/host/datadir"
 )
 
 //go:embed testdata
 var fixtures embed.FS
 
-// Formats are the formats of all earlier releases.
-var Formats = []int{1, 2, 3, 4, 5, 6, 7}
+// Formats are the formats that have fixtures: those of all earlier releases, and that of this version once it is final.
+var Formats = []int{1, 2, 3, 4, 5, 6, 7, 8}
 
-// Since returns the formats of the earlier releases from one on.
+// Earlier returns the Formats from which this version migrates.
+func Earlier() []int { return Formats[:datadir.Current-1] }
+
+// Since returns the Formats from one on.
 func Since(first int) []int { return Formats[slices.Index(Formats, first):] }
 
 // The machines of a fixture.

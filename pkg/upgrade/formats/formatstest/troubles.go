@@ -14,12 +14,20 @@ const (
 	// any pod wrote to TornFile.
 	TornClaim = "old/torn"
 	TornFile  = "journal"
-	// RecreatedClaim was deleted between the two snapshots, and has come back empty. Its former volume is in the
-	// trash, and contains BackedUp in BackedUpFile. The alert is open, and the webhook has received it.
+	// RecreatedClaim was deleted between the two snapshots, and has come back empty, or waits since format 8. Its former
+	// volume is in the trash, and contains BackedUp in BackedUpFile. The alert is open, and the webhook has received it.
 	RecreatedClaim = "old/recreated"
 	// CrashedDeployment is in the namespace default. The history has its failure, and the end of that.
 	CrashedDeployment = "crasher"
 	// The last working inputs of the kubelet have KubeletArgument, and KubeletDropIn in the file a.conf.
 	KubeletArgument = "max-pods=77"
 	KubeletDropIn   = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\ncontainerLogMaxFiles: 3\n"
+)
+
+// What Troubled has since format 8. It also has a snapshot of the objects that were deleted with RecreatedClaim.
+const (
+	// RevokedKubeconfig is a file in the data directory. Its user was revoked.
+	RevokedKubeconfig = "revoked.yaml"
+	// ValidKubeconfig belongs to another user.
+	ValidKubeconfig = "valid.yaml"
 )
