@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/host/fencing"
+	"github.com/kelp-project/kelp/pkg/volumes/planning"
 	"github.com/kelp-project/kelp/pkg/volumes/repository"
 	"github.com/kelp-project/kelp/pkg/volumes/restic/restictest"
 )
@@ -24,6 +25,27 @@ func (w *world) onlyRepository() repository.Record {
 	return repository.Record{}
 }
 
+// endChecksWith makes the server's restic run a shell command instead of each check.
+func (w *world) endChecksWith(command string) {
+	w.t.Helper()
+	program := w.machines["server"].Paths.Bin + "/restic"
+	script := "#!/bin/sh\ncase \" $* \" in *' check '*) " + command + ";; esac\nexec " + restictest.Shipped(w.t) + " \"$@\"\n"
+	must(w.t, os.Remove(program), exec.Command("sh", "-c", `printf %s "$1" >"$0" && chmod 700 "$0"`, program, script).Run())
+}
+
+func TestBackupDoesNotBuildOnChangedRepositoryAfterUnknownError(t *testing.T) {
+	w := newWorld(t)
+	w.lead(fencing.Epoch{})
+	content, pack := w.withLargePack()
+	must(t, os.Remove(pack))
+	w.endChecksWith("echo 'Fatal: a message of a later restic' >&2; exit 1")
+	w.backUp("second", 1)
+	w.backUp("third", 1)
+	expectFiles(t, w.dir.Path+"/volumes/*/config", 2)
+	must(t, w.Restore(t.Context(), planning.RestoreRequest{Claim: "shop/data", To: "shop/copy"}, nil).Err)
+	w.expect("copy", "agent", content)
+}
+
 func TestCheckThatCouldNotFinishMarksNothing(t *testing.T) {
 	w := newWorld(t)
 	w.lead(fencing.Epoch{})
@@ -35,16 +57,13 @@ func TestCheckThatCouldNotFinishMarksNothing(t *testing.T) {
 		return found[0].Problem
 	}
 
-	program := restictest.Shipped(t)
-	bin := w.machines["server"].Paths.Bin
-	script := "#!/bin/sh\ncase \"$*\" in *read-data*) kill -KILL $$;; esac\nexec " + program + " \"$@\"\n"
-	must(t, os.Remove(bin+"/restic"), exec.Command("sh", "-c", `printf %s "$1" >"$0" && chmod 700 "$0"`, bin+"/restic", script).Run())
+	w.endChecksWith("kill -KILL $$")
 	if reported, stored := verify(), w.onlyRepository().Problem; !strings.Contains(reported, "killed") || stored != "" {
 		t.Errorf("a killed check reports %q and stores %q", reported, stored)
 	}
 
 	// Earlier versions have stored such errors.
-	w.linkQuickRestic("server", program)
+	w.linkQuickRestic("server", restictest.Shipped(t))
 	must(t, w.Repositories.Change(t.Context(), w.onlyRepository(), func(r *repository.Record) { r.Problem = "restic check: signal: killed" }))
 	if reported, stored := verify(), w.onlyRepository().Problem; reported != "" || stored != "" {
 		t.Errorf("a good check reports %q and leaves %q", reported, stored)

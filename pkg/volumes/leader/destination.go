@@ -56,10 +56,11 @@ func (b *backupRun) repositoryOf(ctx context.Context, v volumes.Volume) (reposit
 			continue
 		}
 		r.Location = b.request.To
-		if err := b.inspect(ctx, &r); err != nil {
+		canBuild, err := b.inspect(ctx, &r)
+		if err != nil {
 			return r, err
 		}
-		if r.Problem == "" && b.writes(r) {
+		if canBuild && b.writes(r) {
 			return r, nil
 		}
 	}

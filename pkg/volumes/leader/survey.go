@@ -52,11 +52,11 @@ func (c *controller) conclude(ctx context.Context, r repository.Record, complete
 // inspect finds out whether a backup can build on a repository, and stores its problem if not. restic
 // trusts its index, and would not upload data again that is gone. A check costs downloads, so it runs only
 // if the files differ from those that the last job has left. Afterwards, r has an inventory if it is complete.
-func (c *controller) inspect(ctx context.Context, r *repository.Record) error {
+func (c *controller) inspect(ctx context.Context, r *repository.Record) (canBuild bool, err error) {
 	found, err := c.survey(ctx, r, job.Survey{Inventory: true})
 	unchanged := found.Inventory == r.Inventory && r.Problem == ""
 	if err != nil || found.Missing || unchanged || r.Damage() != "" {
-		return err
+		return r.Problem == "", err
 	}
 	r.Inventory = ""
 	err = c.checkLocked(ctx, r, &repository.Part{})
@@ -64,7 +64,8 @@ func (c *controller) inspect(ctx context.Context, r *repository.Record) error {
 		r.Inventory = found.Inventory
 	}
 	if job.IsFailure(err) && !errors.As(err, new(storageError)) {
-		return nil // the record has the damage, or why restic could not run, which must not prevent backups
+		// No failed check prevents a backup. An unknown error can be damage, so it costs a new repository.
+		return r.Problem == "" && repository.ShowsFault(err.Error()), nil
 	}
-	return err
+	return r.Problem == "", err
 }

@@ -23,8 +23,14 @@ var (
 
 // ShowsDamage reports whether the error of a check is evidence that the repository is damaged.
 func ShowsDamage(problem string) bool {
-	has := func(sign string) bool { return strings.Contains(problem, sign) }
-	return slices.ContainsFunc(signsOfDamage, has) && !slices.ContainsFunc(signsOfFault, has)
+	return hasAny(problem, signsOfDamage) && !ShowsFault(problem)
+}
+
+// ShowsFault reports whether the error of a check is evidence that the cause is outside of the repository.
+func ShowsFault(problem string) bool { return hasAny(problem, signsOfFault) }
+
+func hasAny(problem string, signs []string) bool {
+	return slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(problem, sign) })
 }
 
 // NeedsReadAfter reports whether the error of a restore is a reason to read all data of the repository.
