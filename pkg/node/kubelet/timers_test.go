@@ -5,6 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	kubetypes "k8s.io/kubernetes/pkg/kubelet/types"
 )
 
 func TestOnlyPodsThatStartOrStopAreAwaited(t *testing.T) {
@@ -21,4 +22,10 @@ func TestOnlyPodsThatStartOrStopAreAwaited(t *testing.T) {
 			t.Errorf("%+v: awaited is %t, and the response is %+v", c, isAwaited, response)
 		}
 	}
+}
+
+func TestStaticPodIsNotAwaitedAtEachSync(t *testing.T) {
+	t.Parallel()
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{kubetypes.ConfigSourceAnnotationKey: kubetypes.FileSource}}}
+	awaitedPods(func() { t.Error("the pod is awaited") }).ShouldEvict(pod)
 }
