@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"path"
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
@@ -70,6 +69,7 @@ func checkStartOnTroubled(t *testing.T, format int) {
 	startOnFixture(t, s, data)
 	if format >= 8 {
 		checkUsersAndDeletedObjects(t, s)
+		checkOrphanedClaim(t, s)
 	}
 	s.AwaitOutputWithin(t, scenario.Ready, "kelp status | grep -o 'kelp volume undelete "+formatstest.RecreatedClaim+"'", "kelp volume undelete "+formatstest.RecreatedClaim)
 	id := s.MustShell(t, "kelp volume list --deleted "+formatstest.RecreatedClaim+" -o name")
@@ -81,24 +81,13 @@ func checkStartOnTroubled(t *testing.T, format int) {
 	checkVolumeFile(t, s, "old/restored", formatstest.BackedUp)
 }
 
-func checkUsersAndDeletedObjects(t *testing.T, s *scenario.Server) {
-	t.Helper()
-	const whoami = "kelp kubectl auth whoami -o jsonpath={.status.userInfo.username} --kubeconfig=" + scenario.DataDir + "/"
-	s.AwaitOutput(t, whoami+formatstest.ValidKubeconfig, "bob")
-	if out, err := s.Shell(t.Context(), whoami+formatstest.RevokedKubeconfig); err == nil {
-		t.Errorf("the revoked user is accepted as %q", out)
-	}
-	snapshot := s.MustShell(t, "kelp snapshot list --deleted | grep -o 'deleted-old-[0-9-]*' | head -n1")
-	expectIn(t, s.MustShell(t, "kelp snapshot show "+snapshot+" --namespace old"), path.Base(formatstest.RecreatedClaim))
-}
-
 // unpackFixture gives a host the data directory of a fixture, and returns what to expect of it.
 func unpackFixture(t *testing.T, s *scenario.Server, file string) oldData {
 	t.Helper()
 	if err := s.CopyIn(t.Context(), file, fixtureOnHost); err != nil {
 		t.Fatal(err)
 	}
-	s.MustShell(t, "tar -xf "+fixtureOnHost+" --numeric-owner --anchored --exclude=etc --exclude=mnt -C "+scenario.DataDir)
+	s.MustShell(t, "tar -xf "+fixtureOnHost+" --numeric-owner --anchored --exclude=etc --exclude=mnt --exclude=var -C "+scenario.DataDir)
 	s.MustShell(t, extendCAs)
 	return oldData{ca: serverCAOf(t, s), snapshot: scenario.DataDir + "/" + formatstest.Snapshot}
 }

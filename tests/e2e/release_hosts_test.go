@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kelp-project/kelp/pkg/host/datadir"
+	"github.com/kelp-project/kelp/pkg/upgrade/formats/formatstest"
 	"github.com/kelp-project/kelp/tests/internal/hosts"
 	"github.com/kelp-project/kelp/tests/internal/scenario"
 )
@@ -179,7 +180,8 @@ func (d oldData) check(t *testing.T, s *scenario.Server, namespace string) {
 
 func awaitManifestsApplied(t *testing.T, s *scenario.Server) {
 	t.Helper()
-	const states = "kelp kubectl -n kube-system get addons --no-headers -o custom-columns=:status.state | sort -u"
+	const addons = "kelp kubectl -n kube-system get addons --no-headers -o custom-columns=:status.state,:metadata.name"
+	const states = addons + " | grep -v ' " + formatstest.OrphanedClaim + "[.]' | cut -d' ' -f1 | sort -u" // a fixture has lost that manifest
 	s.AwaitOutputWithin(t, scenario.Ready, states, "Applied")
 }
 

@@ -80,8 +80,9 @@ func startOngoing(t *testing.T, mode standby.Mode, agent *scenario.Server, serve
 // stops before that may send it again. No command shows that record.
 func awaitAlertRecorded(t *testing.T, s *scenario.Server, object string) {
 	t.Helper()
-	recorded := `"object":"` + object + `"[^}]*"told"`
-	s.AwaitOutput(t, "LC_ALL=C grep -rqa '"+recorded+"' "+scenario.DataDir+"/server/db && echo recorded", "recorded")
+	// The ID of a webhook is hexadecimal, and an alert can contain one object.
+	recorded := `"object":"` + object + `"[^{}]*(\{[^{}]*\}[^{}]*)?"told":"[0-9a-f]+"`
+	s.AwaitOutput(t, "LC_ALL=C grep -Erqa '"+recorded+"' "+scenario.DataDir+"/server/db && echo recorded", "recorded")
 }
 
 // awaitCopied waits until the standby has all writes. In the mode auto, it must also be armed.

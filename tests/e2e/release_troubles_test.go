@@ -34,8 +34,8 @@ spec:
 `
 
 // The newest format gets the fixture of a single server, if it is missing. It has backups in a directory, a
-// backup that is not consistent, a claim that waits for its former data with its open alert, a revoked user, last
-// working inputs, and a history with incidents.
+// backup that is not consistent, a claim that waits for its former data with its open alert, a revoked user, an
+// orphaned claim in another directory, kept logs, last working inputs, and a history with incidents.
 func TestReleaseHasFixturesOfTroubles(t *testing.T) {
 	scenario.NeedHosts(t, 1)
 	writeIfMissing(t, formatstest.Troubled, writeFixtureOfTroubles)
@@ -59,6 +59,7 @@ func writeFixtureOfTroubles(t *testing.T, r release) {
 	deleteIdleVolume(t, s, formatstest.RecreatedClaim)
 	applyClaimWithPod(t, s, s, formatstest.RecreatedClaim)
 	printKubeconfigs(t, s)
+	orphanClaim(t, s)
 	tearBackup(t, s)
 
 	awaitIncident(t, s, began, false)
@@ -70,18 +71,10 @@ func writeFixtureOfTroubles(t *testing.T, r release) {
 	printHistory(t, s, began)
 
 	s.MustStopKelp(t)
-	outside := strings.Join([]string{scenario.ConfigFile + "*", dropIns, formatstest.BackupsDir}, " ") // tar drops the first slash
-	printed := strings.Join([]string{formatstest.PrintedHistory, formatstest.RevokedKubeconfig, formatstest.ValidKubeconfig}, " ")
-	saveFixture(t, s, fixtureFile(r.format, formatstest.Troubled), outside+" server storage "+printed)
-}
-
-// printKubeconfigs stores the kubeconfigs of two users, and revokes the first. They are valid as long as the CA.
-func printKubeconfigs(t *testing.T, s *scenario.Server) {
-	t.Helper()
-	const print = "kelp kubeconfig --server=127.0.0.1 --ttl=3600d --user="
-	s.MustShell(t, print+"alice >"+scenario.DataDir+"/"+formatstest.RevokedKubeconfig)
-	s.MustShell(t, print+"bob >"+scenario.DataDir+"/"+formatstest.ValidKubeconfig)
-	s.MustShell(t, "kelp kubeconfig revoke alice")
+	// tar drops the first slash.
+	outside := []string{scenario.ConfigFile + "*", dropIns, formatstest.BackupsDir, formatstest.OtherVolumesDir, formatstest.KeptLogsDir}
+	inside := []string{"server", "storage", formatstest.PrintedHistory, formatstest.RevokedKubeconfig, formatstest.ValidKubeconfig}
+	saveFixture(t, s, fixtureFile(r.format, formatstest.Troubled), strings.Join(append(outside, inside...), " "))
 }
 
 // tearBackup saves a snapshot with volumes while a process that kelp cannot freeze writes to one of them.

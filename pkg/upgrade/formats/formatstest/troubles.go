@@ -30,4 +30,11 @@ const (
 	RevokedKubeconfig = "revoked.yaml"
 	// ValidKubeconfig belongs to another user.
 	ValidKubeconfig = "valid.yaml"
+	// OrphanedClaim is in the namespace default, and has left its manifest. Its volume is in OtherVolumesDir, and contains
+	// BackedUp in BackedUpFile. Its pod had the same name, has printed LastWords, and was deleted.
+	OrphanedClaim   = "orphan"
+	OtherVolumesDir = "/mnt/other"
+	LastWords       = "farewell"
+	// KeptLogsDir is where the archive has the logs of deleted pods.
+	KeptLogsDir = "/var/log/kelp/pods"
 )
