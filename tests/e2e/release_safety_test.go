@@ -91,6 +91,6 @@ func checkUsersAndDeletedObjects(t *testing.T, s *scenario.Server) {
 	if out, err := s.Shell(t.Context(), whoami+formatstest.RevokedKubeconfig); err == nil {
 		t.Errorf("the revoked user is accepted as %q", out)
 	}
-	snapshot := s.MustShell(t, "kelp snapshot list --deleted | grep -o 'deleted-old-[0-9-]*' | head -n1")
+	snapshot := s.MustShell(t, "kelp snapshot list --deleted | grep -o 'deleted-old-[0-9-]*' | sort -V | tail -n1")
 	expectIn(t, s.MustShell(t, "kelp snapshot show "+snapshot+" --namespace old"), path.Base(formatstest.RecreatedClaim))
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kelp-project/kelp/pkg/admin/history/period"
+	"github.com/kelp-project/kelp/pkg/admin/history/record"
 	"github.com/kelp-project/kelp/pkg/admin/issue"
 	"github.com/kelp-project/kelp/pkg/cluster/settings"
 	"github.com/kelp-project/kelp/pkg/cluster/state"
@@ -38,6 +40,9 @@ func readOldAlert(t *testing.T, format int) alert {
 		Remedy: "kelp doctor", Source: fromSurvey, Server: fmt.Sprint("first", format),
 		// If this version gave the stored webhook another ID, it would send the alert again.
 		Told: newReceiver(settings.Alerts(cfg)).id(),
+	}
+	if format >= 8 {
+		want.Subject = subject{Key: record.Key{Kind: "workload", Name: want.Object}, Type: period.EventVerdict, State: period.Failing}
 	}
 	got := stored[want.key()]
 	want.Started = got.Started

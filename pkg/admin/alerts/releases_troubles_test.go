@@ -24,3 +24,16 @@ func TestAlertAboutEmptyClaimOfEveryReleaseStaysOpen(t *testing.T) {
 		})
 	}
 }
+
+func TestIncidentOfEveryReleaseStaysOpen(t *testing.T) {
+	t.Parallel()
+	for _, format := range formatstest.Since(8) {
+		formatstest.WithDocuments(t, formatstest.Unpack(t, format, formatstest.Troubled), func(documents *state.Store) {
+			stored, err := state.Get[ledger](t.Context(), documents, incidentsDocument)
+			got := stored[alert{Code: health.VolumeRecreated, Object: formatstest.RecreatedClaim}.key()]
+			if err != nil || got.Started.IsZero() || !got.firing() || got.Subject.Name == "" {
+				t.Errorf("format %d has the incidents %+v, want an open incident of the claim: %v", format, stored, err)
+			}
+		})
+	}
+}

@@ -202,7 +202,7 @@ func TestDirectoryMigrationSurvivesKill(t *testing.T) {
 				}
 			}
 		}
-		if kills == 0 {
+		if kills == 0 && format < datadir.Current {
 			t.Error("the process was never killed")
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/kubernetes/fake"
 
@@ -62,6 +63,7 @@ func TestEmptyClaimOfEveryReleaseKeepsItsFormerData(t *testing.T) {
 		}
 		// This is the response of the node to a search without sizes.
 		found.Facts.Nodes = map[string]copies.Node{cfg.Node.Name: {Trash: []job.Deleted{{Entry: entries[0], Node: cfg.Node.Name, Bytes: -1}}}}
+		found.Facts.KeepDeleted = time.Duration(cfg.Volumes.KeepDeleted)
 		found.ByClaim = copies.List(found.Facts)
 
 		formers := found.FormerVolumes()[formatstest.RecreatedClaim]
@@ -69,6 +71,9 @@ func TestEmptyClaimOfEveryReleaseKeepsItsFormerData(t *testing.T) {
 			t.Fatalf("the claim has the former volumes %+v, want one", formers)
 		}
 		former := formers[0]
+		if isUnbound := found.Facts.ClaimsByName[former.Claim].Spec.VolumeName == ""; former.Awaited != isUnbound {
+			t.Errorf("the claim is unbound: %t, and waits: %t", isUnbound, former.Awaited)
+		}
 		if former.Entry.ID != entries[0].ID || former.LastBackup.Kind != copies.Backup {
 			t.Errorf("the former volume is %+v, want the entry %s and a backup", former, entries[0].ID)
 		}
