@@ -25,6 +25,8 @@ func TestReleaseWithSQLiteIsUpgraded(t *testing.T) {
 	s.AwaitNode(t, agent.Name, scenario.Joined)
 	work := startOngoing(t, standby.Manual, agent, s)
 	data := storeOldData(t, s, s, agent)
+	s.InstallOldestRestic(t) // the last release does not include it
+	agent.InstallOldestRestic(t)
 	backUpVolumes(t, s)
 	importImage(t, s, oldImage, "old")
 	fillTrash(t, s, agent)
