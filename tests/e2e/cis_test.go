@@ -89,6 +89,7 @@ func checkNoExec(t *testing.T, s *scenario.Server) {
 // collectEvidence reads the configuration of a host.
 func collectEvidence(t *testing.T, s, server *scenario.Server) cis.Evidence {
 	t.Helper()
+	server.AwaitOutputWithin(t, scenario.Ready, "kelp status -o json >/dev/null && echo started", "started") // it fails until then
 	e, err := cis.Collect(t.Context(), s, server, s.Name)
 	if err != nil {
 		t.Fatal(err)
