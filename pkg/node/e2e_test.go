@@ -153,7 +153,7 @@ func TestPodsOutliveContainerd(t *testing.T) {
 	t.Cleanup(func() { clean(t, dir) })
 	stop := start(t, dir)
 	client := connect(t, configOf(dir).Paths().ContainerdSocket)
-	p := &pod{t: t, client: client, image: imageref.BusyBox}
+	p := &pod{t: t, client: client, image: imageref.BusyBox, cgroup: filepath.Base(dir)}
 	p.run()
 	first := p.pids()
 	if ip := p.address(); !strings.HasPrefix(ip, "10.99.0.") {
@@ -235,11 +235,9 @@ func clean(t *testing.T, dir string) {
 			t.Error(err)
 		}
 	}
-	groups, _ := filepath.Glob("/sys/fs/cgroup/*/kelp-e2e")
-	for _, group := range append(groups, "/sys/fs/cgroup/kelp-e2e") {
-		if err := os.Remove(group); err != nil && !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("remove the pod's cgroup: %v", err)
-		}
+	removed := func(context.Context) error { return removeCgroup(filepath.Base(dir)) }
+	if err := poll.Until(context.Background(), time.Minute, removed); err != nil {
+		t.Errorf("remove the pod's cgroup: %v", err)
 	}
 	mounts, _ := os.ReadFile("/proc/self/mounts")
 	for line := range strings.Lines(string(mounts)) {
@@ -252,6 +250,27 @@ func clean(t *testing.T, dir string) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Error(err)
 	}
+}
+
+// removeCgroup kills the containers that a failed test has left in the pod's cgroup, and removes it from
+// each hierarchy. It fails until their processes have ended.
+func removeCgroup(name string) error {
+	var failed error
+	for _, pattern := range []string{name + "/*", "*/" + name + "/*", name, "*/" + name} {
+		lists, _ := filepath.Glob("/sys/fs/cgroup/" + pattern + "/cgroup.procs")
+		for _, list := range lists {
+			members, _ := os.ReadFile(list)
+			for member := range strings.FieldsSeq(string(members)) {
+				if pid, _ := strconv.Atoi(member); pid > 0 {
+					_ = syscall.Kill(pid, syscall.SIGKILL)
+				}
+			}
+			if err := os.Remove(filepath.Dir(list)); !errors.Is(err, os.ErrNotExist) {
+				failed = errors.Join(failed, err)
+			}
+		}
+	}
+	return failed
 }
 
 // processes returns the other processes in this mount namespace, which this test has started.
@@ -279,7 +298,7 @@ func processes(t *testing.T) []int {
 type pod struct {
 	t                  *testing.T
 	client             grpc.ClientConnInterface
-	image              string
+	image, cgroup      string
 	sandbox, container string
 }
 
@@ -319,7 +338,7 @@ func (p *pod) run() {
 	conf := &cri.PodSandboxConfig{
 		Metadata:     &cri.PodSandboxMetadata{Name: "e2e", Namespace: "default", Uid: fmt.Sprint(os.Getpid())},
 		LogDirectory: p.t.TempDir(),
-		Linux:        &cri.LinuxPodSandboxConfig{CgroupParent: "/kelp-e2e"},
+		Linux:        &cri.LinuxPodSandboxConfig{CgroupParent: "/" + p.cgroup},
 	}
 	began := time.Now()
 	p.sandbox = must(p.runtime().RunPodSandbox(ctx, &cri.RunPodSandboxRequest{Config: conf}))(p.t).PodSandboxId
@@ -338,6 +357,14 @@ func (p *pod) run() {
 func (p *pod) isRunning() {
 	p.t.Helper()
 	ctx := p.context()
+	// containerd accepts connections before its CRI has loaded the pods.
+	loaded := func(ctx context.Context) error {
+		_, err := p.runtime().Status(ctx, &cri.StatusRequest{})
+		return err
+	}
+	if err := poll.Until(ctx, time.Minute, loaded); err != nil {
+		p.t.Fatal(err)
+	}
 	s := must(p.runtime().PodSandboxStatus(ctx, &cri.PodSandboxStatusRequest{PodSandboxId: p.sandbox}))(p.t)
 	c := must(p.runtime().ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: p.container}))(p.t)
 	if s.Status.State != cri.PodSandboxState_SANDBOX_READY || c.Status.State != cri.ContainerState_CONTAINER_RUNNING {
