@@ -105,8 +105,9 @@ func TestLostKeysComeFromASnapshotIfTheyFitTheDatastore(t *testing.T) {
 	saveOther := func(s keyedServer) { s.saveKeysOf(other, "other") }
 	removeToken := func(s keyedServer) { s.must(os.Remove(s.cfg.Paths().TokenFile)) }
 	takeOtherToken := func(s keyedServer) {
-		removeToken(s)
-		s.must(os.Link(other.Paths().TokenFile, s.cfg.Paths().TokenFile))
+		content, err := os.ReadFile(other.Paths().TokenFile)
+		s.must(err)
+		s.must(os.WriteFile(s.cfg.Paths().TokenFile, content, 0o600))
 	}
 	for name, c := range map[string]struct {
 		steps steps
