@@ -8,10 +8,11 @@ import (
 	"github.com/kelp-project/kelp/pkg/cli"
 	_ "github.com/kelp-project/kelp/pkg/cli/english" // shortens the start
 	"github.com/kelp-project/kelp/pkg/process/container"
-	_ "github.com/kelp-project/kelp/pkg/process/earlygc" // shortens the start
+	"github.com/kelp-project/kelp/pkg/process/earlygc"
 )
 
 func main() {
+	earlygc.ReleaseLater()
 	if container.NeedsInit(os.Getpid(), os.Args) {
 		status, err := container.Init(os.Args)
 		if err != nil {

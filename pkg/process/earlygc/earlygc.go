@@ -5,18 +5,34 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"time"
 )
 
-// firstTarget lets the heap grow to 64 MB before the next collection.
-const firstTarget = 1600
+const (
+	// firstTarget lets the heap grow to 64 MB before the next collection.
+	firstTarget = 1600
+	// briefRun is the time within which most commands end.
+	briefRun = 2 * time.Second
+)
 
 func init() {
-	isExempt := len(os.Args) > 1 && hasOwnTargets(os.Args[1])
-	if isExempt || os.Getenv("GOGC") != "" {
+	if isExempt() {
 		return
 	}
 	usual := debug.SetGCPercent(firstTarget)
 	runtime.AddCleanup(new([64]byte), func(percent int) { debug.SetGCPercent(percent) }, usual) // after the first collection
+}
+
+// ReleaseLater returns the garbage of the initialization to the system if the command keeps running.
+// One that waits, as for a backup, would otherwise keep that memory from the work that it waits for.
+func ReleaseLater() {
+	if !isExempt() {
+		time.AfterFunc(briefRun, debug.FreeOSMemory)
+	}
+}
+
+func isExempt() bool {
+	return os.Getenv("GOGC") != "" || (len(os.Args) > 1 && hasOwnTargets(os.Args[1]))
 }
 
 // hasOwnTargets reports whether a command is a daemon, or a child process with a memory limit.
