@@ -14,6 +14,9 @@ const (
 	memoryPerThread = 512 << 20
 	// smallMachine is the memory below which restic is also slowed down in other ways to need less.
 	smallMachine = 2 * memoryPerThread
+	// smallPart is the part of a small machine's memory above which restic returns free pages at once.
+	// Otherwise a background task does, which hardly runs at restic's priority on a busy processor.
+	smallPart = 16
 )
 
 // limits are the variables and the flags that keep restic from taking the memory of pods.
@@ -32,6 +35,7 @@ func limitsFor(total uint64, processors int) limits {
 	if total < smallMachine {
 		// Each connection has a pack in memory, or in the page cache. Prune needs two connections.
 		l.env = append(l.env, "GOGC=20", "RESTIC_READ_CONCURRENCY=1", "RESTIC_PACK_SIZE=4")
+		l.env = append(l.env, "GOMEMLIMIT="+strconv.FormatUint(total/smallPart, 10))
 		l.flags = []string{"--option=rest.connections=2"}
 	}
 	return l
