@@ -24,7 +24,7 @@ func init() {
 }
 
 // ReleaseLater returns the garbage of the initialization to the system if the command keeps running.
-// One that waits, as for a backup, would otherwise keep that memory from the work that it waits for.
+// Otherwise a command that waits for a backup holds memory that the backup needs on a small machine.
 func ReleaseLater() {
 	if !isExempt() {
 		time.AfterFunc(briefRun, debug.FreeOSMemory)
@@ -32,7 +32,9 @@ func ReleaseLater() {
 }
 
 func isExempt() bool {
-	return os.Getenv("GOGC") != "" || (len(os.Args) > 1 && hasOwnTargets(os.Args[1]))
+	tunedByUser := os.Getenv("GOGC") != ""
+	tunedByKelp := len(os.Args) > 1 && hasOwnTargets(os.Args[1])
+	return tunedByUser || tunedByKelp
 }
 
 // hasOwnTargets reports whether a command is a daemon, or a child process with a memory limit.

@@ -14,8 +14,8 @@ const (
 	memoryPerThread = 512 << 20
 	// smallMachine is the memory below which restic is also slowed down in other ways to need less.
 	smallMachine = 2 * memoryPerThread
-	// smallPart is the part of a small machine's memory above which restic returns free pages at once.
-	// Otherwise a background task does, which hardly runs at restic's priority on a busy processor.
+	// smallPart sets restic's soft memory limit to a sixteenth of a small machine. Above that limit, restic
+	// collects garbage more often and returns free pages at once, which costs CPU time.
 	smallPart = 16
 )
 
