@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bufio"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -9,6 +11,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/kubectl/pkg/util/i18n"
 
@@ -16,10 +19,17 @@ import (
 	"github.com/kelp-project/kelp/pkg/addons/manifests"
 )
 
-const reportVariable = "KELP_TEST_REPORT_START"
+const (
+	reportVariable = "KELP_TEST_REPORT_START"
+	mainVariable   = "KELP_TEST_RUN_MAIN"
+)
 
-// TestMain lets a child print what the initialization of all packages has done.
+// TestMain lets a child be kelp, or print what the initialization of all packages has done.
 func TestMain(m *testing.M) {
+	if os.Getenv(mainVariable) != "" {
+		main()
+		return
+	}
 	if os.Getenv(reportVariable) == "" {
 		os.Exit(m.Run())
 	}
@@ -67,5 +77,33 @@ func TestCommandsStartWithoutNeedlessWork(t *testing.T) {
 		if target := startOf(t, command).target; target != 100 {
 			t.Errorf("%s starts with the target %d for garbage collections", command, target)
 		}
+	}
+}
+
+func TestWaitingCommandReturnsItsGarbage(t *testing.T) {
+	t.Parallel()
+	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer stop()
+	cmd := exec.CommandContext(ctx, os.Args[0], "kubectl", "label", "--local", "--filename=-", "tier=web")
+	cmd.Env = []string{mainVariable + "=1", "GODEBUG=gctrace=1", "KUBECONFIG=" + os.DevNull}
+	if _, err := cmd.StdinPipe(); err != nil { // the command waits for this input
+		t.Fatal(err)
+	}
+	stderr, err := cmd.StderrPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	var trace strings.Builder
+	for lines := bufio.NewScanner(stderr); lines.Scan(); {
+		fmt.Fprintln(&trace, lines.Text())
+		if strings.HasSuffix(lines.Text(), "(forced)") { // Go's mark for a collection that a program asks for
+			stop()
+		}
+	}
+	if err := cmd.Wait(); !strings.Contains(trace.String(), "(forced)") {
+		t.Errorf("the command ended with %v, and has not returned its garbage:\n%s", err, &trace)
 	}
 }

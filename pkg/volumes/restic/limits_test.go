@@ -3,6 +3,7 @@ package restic
 import (
 	"math"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -16,6 +17,19 @@ func TestResticGetsFewerThreadsWithLessMemory(t *testing.T) {
 		l := limitsFor(c.memory, 8)
 		if !slices.Contains(l.env, "GOMAXPROCS="+c.threads) || (len(l.flags) > 0) != c.slowed {
 			t.Errorf("with %d MiB and 8 processors, the limits are %+v", c.memory>>20, l)
+		}
+	}
+}
+
+func TestResticHasASoftLimitOnlyOnASmallMachine(t *testing.T) {
+	t.Parallel()
+	if l := limitsFor(512<<20, 8); !slices.Contains(l.env, "GOMEMLIMIT=33554432") {
+		t.Errorf("with 512 MiB, the limits are %+v", l)
+	}
+	isSoftLimit := func(variable string) bool { return strings.HasPrefix(variable, "GOMEMLIMIT=") }
+	for _, memory := range []uint64{1 << 30, math.MaxUint64} {
+		if l := limitsFor(memory, 8); slices.ContainsFunc(l.env, isSoftLimit) {
+			t.Errorf("with %d MiB, the limits are %+v", memory>>20, l)
 		}
 	}
 }
