@@ -15,7 +15,8 @@ const (
 	// smallMachine is the memory below which restic is also slowed down in other ways to need less.
 	smallMachine = 2 * memoryPerThread
 	// smallPart sets restic's soft memory limit to a sixteenth of a small machine. Above that limit, restic
-	// collects garbage more often and returns free pages at once, which costs CPU time.
+	// collects garbage more often and returns free pages at once. With a large index, that takes up to three
+	// times the CPU time, so a run that an application waits for has no such limit.
 	smallPart = 16
 )
 
@@ -26,16 +27,20 @@ type limits struct {
 }
 
 // ownLimits returns the limits for this machine, whose size can change while kelp runs.
-func ownLimits() limits { return limitsFor(memory.Total(os.DirFS("/")), runtime.GOMAXPROCS(0)) }
+func ownLimits(urgent bool) limits {
+	return limitsFor(memory.Total(os.DirFS("/")), runtime.GOMAXPROCS(0), urgent)
+}
 
 // limitsFor returns the limits for a machine with a memory in bytes, and a number of processors.
-func limitsFor(total uint64, processors int) limits {
+func limitsFor(total uint64, processors int, urgent bool) limits {
 	threads := max(1, min(total/memoryPerThread, uint64(processors)))
 	l := limits{env: []string{"GOMAXPROCS=" + strconv.FormatUint(threads, 10)}}
 	if total < smallMachine {
 		// Each connection has a pack in memory, or in the page cache. Prune needs two connections.
 		l.env = append(l.env, "GOGC=20", "RESTIC_READ_CONCURRENCY=1", "RESTIC_PACK_SIZE=4")
-		l.env = append(l.env, "GOMEMLIMIT="+strconv.FormatUint(total/smallPart, 10))
+		if !urgent {
+			l.env = append(l.env, "GOMEMLIMIT="+strconv.FormatUint(total/smallPart, 10))
+		}
 		l.flags = []string{"--option=rest.connections=2"}
 	}
 	return l

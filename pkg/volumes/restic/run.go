@@ -26,7 +26,8 @@ type Repository struct {
 	CAFile   string // the CAs of a REST server, or ""
 	Identity []byte // client certificate and key as PEM, or nil
 	CacheDir string // "" for no cache
-	// Urgent runs restic at kelp's own priority, because an application waits for it.
+	// Urgent runs restic at kelp's own priority and without a soft limit of memory, because
+	// an application waits for it.
 	Urgent bool
 	// ReadAll makes a backup read all files, also those whose size and times have not changed.
 	ReadAll bool
@@ -74,7 +75,7 @@ func (r Repository) run(ctx context.Context, c command) (*output, error) {
 	// Without kelp's environment, which has its proxy and may have settings for the user's restic.
 	cmd.Env = []string{"RESTIC_REPOSITORY=" + r.URL, "RESTIC_PROGRESS_FPS=1", "TMPDIR=" + disk.TempDir(os.TempDir(), "/tmp")}
 	cmd.Env = append(cmd.Env, "GODEBUG=netdns=go", "RESTIC_FEATURES="+deviceFeature) // it resolves names as kelp does
-	limits := ownLimits()
+	limits := ownLimits(r.Urgent)
 	cmd.Env = append(cmd.Env, limits.env...)
 	cmd.Args = append(cmd.Args, limits.flags...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
