@@ -139,9 +139,9 @@ func TestAlertmanagerGetsRepeatsUntilTheEnd(t *testing.T) {
 
 func TestManyProblemsAreOneShortMessage(t *testing.T) {
 	t.Parallel()
-	problems := []health.Problem{{Code: "z-rare", Object: "needle"}}
+	problems := []health.Problem{{Code: "z-rare", Object: "needle", Cause: strings.Repeat("long ", 500)}}
 	for i := range 600 {
-		problems = append(problems, health.Problem{Code: "common", Object: fmt.Sprint(i), Cause: strings.Repeat("long ", 500)})
+		problems = append(problems, health.Problem{Code: "common", Object: fmt.Sprint(i), Cause: strings.Repeat("long ", causeBytes/5+1)})
 	}
 	s := newStory(t, config.AlertText)
 	for range 3 {
