@@ -10,20 +10,10 @@ import (
 	"fmt"
 	"sync"
 
-	"golang.org/x/crypto/argon2"
-
 	"github.com/kelp-project/kelp/pkg/config"
 )
 
-// The cost of deriving a bundle's key from a secret: 64 MiB and about 100 ms, as the authors of
-// Argon2 recommend. Users may choose a weak secret.
-const (
-	argonTime    = 3
-	argonMemory  = 64 << 10 // KiB
-	argonThreads = 2
-	saltBytes    = 16
-	keyBytes     = 32
-)
+const saltBytes = 16
 
 // ErrWrongSecret reports a bundle that was changed or was encrypted with another secret.
 var ErrWrongSecret = errors.New("the cluster's keys cannot be decrypted with this token")
@@ -110,7 +100,7 @@ func newCipher(secret string, salt []byte) (cipher.AEAD, error) {
 	if secret == "" {
 		return nil, errors.New("encrypt the cluster's keys: the secret is empty")
 	}
-	block, err := aes.NewCipher(argon2.IDKey([]byte(secret), salt, argonTime, argonMemory, argonThreads, keyBytes))
+	block, err := aes.NewCipher(deriveKey(secret, salt, availableMemory))
 	if err != nil {
 		return nil, fmt.Errorf("create cipher: %w", err)
 	}
