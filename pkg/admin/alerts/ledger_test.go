@@ -150,7 +150,7 @@ func TestManyProblemsAreOneShortMessage(t *testing.T) {
 	if len(s.received) != 1 {
 		t.Fatalf("got %d messages", len(s.received))
 	}
-	if got := <-s.received; len(got) > 2000 || !strings.Contains(got, "needle") || !strings.Contains(got, "ERROR common: 498 more") {
+	if got := <-s.received; len(got) > 2000 || !strings.Contains(got, "needle") || !strings.Contains(got, "ERROR common: 499 more") {
 		t.Errorf("got %s", got)
 	}
 }
