@@ -15,8 +15,8 @@ const (
 	// smallMachine is the memory below which restic is also slowed down in other ways to need less.
 	smallMachine = 2 * memoryPerThread
 	// smallPart sets restic's soft memory limit to a sixteenth of a small machine. Above that limit, restic
-	// collects garbage more often and returns free pages at once. With a large index, that takes up to three
-	// times the CPU time, so a run that an application waits for has no such limit.
+	// collects garbage more often and returns free pages at once. With a large index, that multiplies its
+	// CPU time, so restic has no such limit while pods are frozen or stopped for it.
 	smallPart = 16
 )
 
