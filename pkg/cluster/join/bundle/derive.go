@@ -27,8 +27,8 @@ var deriving sync.Mutex
 
 func availableMemory() uint64 { return memory.Available(os.DirFS("/")) }
 
-// deriveKey returns the key for a secret. If memory is short, it returns that of the derivation to the
-// system at once. Go would keep it for minutes, in which the server reads its own program from the disk.
+// deriveKey returns the key for a secret. If memory is short, it returns the derivation's memory to the
+// system at once. Go would keep that memory until a later collection, and a small server would stall.
 func deriveKey(secret string, salt []byte, available func() uint64) []byte {
 	deriving.Lock()
 	defer deriving.Unlock()
