@@ -2,6 +2,7 @@ package bundle
 
 import (
 	"runtime"
+	"runtime/debug"
 	"testing"
 )
 
@@ -12,6 +13,8 @@ func TestDerivationKeepsNoMemoryThatIsShort(t *testing.T) {
 		runtime.ReadMemStats(&stats)
 		return stats.HeapSys - stats.HeapReleased
 	}
+	// The derivation would otherwise reuse the garbage of other tests.
+	debug.FreeOSMemory()
 	before := held()
 	deriveKey("secret", newSalt(), func() uint64 { return 40 << 20 })
 	if after := held(); after > before+argonMemory<<10/2 {
