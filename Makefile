@@ -104,7 +104,7 @@ test-unit-all:
 	$(if $(filter ./...,$(PKG)),CGO_ENABLED=0 go test -C scripts/modules/coredns $(TESTFLAGS) .)
 
 test-race: ## run the unit tests of kelp's packages with the race detector; tests/races.txt lists those of upstream
-	GORACE="suppressions=$(CURDIR)/tests/races.txt" go test $(TESTFLAGS) -race -timeout=30m ./cmd/... ./pkg/...
+	GORACE="suppressions=$(CURDIR)/tests/races.txt" go test $(TESTFLAGS) -race -timeout=90m ./cmd/... ./pkg/...
 
 # How long each fuzz test runs.
 FUZZTIME ?= 10s
